@@ -1,9 +1,10 @@
 import type { ReactNode } from 'react';
-import { formatWeekly, parseWeekly, WeeklyWindow } from '../../src/contracts/common/time.ts';
-import { Freeze } from '../../src/contracts/remediation/policy.ts';
+import type { Freeze } from '../../src/contracts/remediation/policy.ts';
+import { parseWeekly } from '../../src/shared/common/typed-time.ts';
+import { formatWeekly } from '../../src/views/common/time.ts';
 import { describeFreezeTimes } from '../../src/views/remediation/policy.ts';
 import type { Field, FormValues } from '../components/form-dialog.tsx';
-import { weeklyField } from '../components/weekly-field.ts';
+import { timeZoneField, weeklyField } from '../components/time-fields.tsx';
 import type { SettingForm } from '../settings/setting-form.tsx';
 import { SettingList } from '../settings/setting-list.tsx';
 import { describeCondition } from '../view-models/conditions.ts';
@@ -15,7 +16,7 @@ const effects = [
 ];
 
 function listFields(current: Freeze | undefined, edits: FormValues): Field[] {
-  const weekly = weeklyField(current?.weekly, 'the time zone below');
+  const weekly = weeklyField(current?.weekly);
   const isWeekly = Boolean((edits.weekly ?? weekly.initial)?.trim());
   const bound = {
     type: 'datetime-local',
@@ -33,13 +34,7 @@ function listFields(current: Freeze | undefined, edits: FormValues): Field[] {
       initial: current?.end,
       validate: (end) => (end > (edits.start ?? current?.start ?? '') ? undefined : 'Choose a time after the start.'),
     },
-    {
-      name: 'timeZone',
-      label: 'Time zone',
-      initial: current?.timeZone ?? Intl.DateTimeFormat().resolvedOptions().timeZone,
-      required: true,
-      validate: (text) => Freeze.shape.timeZone.safeParse(text.trim()).error?.issues[0]?.message,
-    },
+    timeZoneField(current?.timeZone),
     { name: 'allowApproved', label: 'Effect', initial: String(current?.allowApproved ?? false), choices: effects },
     conditionField(current?.when),
   ];
@@ -51,7 +46,7 @@ const toFreeze = ({ name = '', timeZone = '', start, end, when, ...values }: For
   start,
   end,
   when,
-  weekly: parseWeekly(values.weekly ?? ''),
+  weekly: values.weekly === undefined ? undefined : parseWeekly(values.weekly),
   ...(values.allowApproved === 'true' && { allowApproved: true }),
 });
 
@@ -83,13 +78,16 @@ export const Windows = (form: SettingForm<'workflow'>): ReactNode => (
     form={form}
     title="Maintenance windows"
     isOptional
-    description="If there are any, an approved or auto-approved plan waits for the next one. Times are in UTC."
+    description="If there are any, an approved or auto-approved plan waits for the next one."
     noun="window"
     items={form.document.windows}
-    getName={(weekly) => formatWeekly(weekly)}
-    columns={{ Period: (weekly) => formatWeekly(weekly) }}
-    listFields={(weekly) => [{ ...weeklyField(weekly), required: true }]}
-    toItem={({ weekly = '' }) => WeeklyWindow.parse(parseWeekly(weekly))}
+    getName={formatWeekly}
+    columns={{ Period: formatWeekly }}
+    listFields={(weekly) => [
+      { ...weeklyField(weekly), required: true },
+      timeZoneField(weekly && (weekly.timeZone ?? 'UTC')),
+    ]}
+    toItem={({ weekly = '', timeZone }) => parseWeekly(weekly, timeZone)}
     toChanges={(windows) => ({ windows })}
   />
 );

@@ -28,6 +28,8 @@ export interface Field {
   name: string;
   label: string;
   description?: ReactNode;
+  /** Shown under the input, such as the effect of its value. */
+  below?: ReactNode;
   initial?: string | undefined;
   /** Hides the field until this is in use. It then keeps its initial value. */
   feature?: OptionalFeature;
@@ -123,6 +125,7 @@ export function FormDialog(props: FormDialogProps): ReactNode {
                 value={getValue(field)}
                 onChange={(value) => setEdits({ ...edits, [field.name]: value })}
               />
+              {field.below}
             </FormField>
           ))}
         {!isInvalid && preview?.(values)}

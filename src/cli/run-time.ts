@@ -1,6 +1,6 @@
 import parseDuration from 'parse-duration';
-import * as z from 'zod';
-import { MendgateError } from '../contracts/common/errors.ts';
+import { getHostTimeZone } from '../contracts/common/time-zone.ts';
+import { parseTypedTime } from '../shared/common/typed-time.ts';
 
 /** parse-duration finds a duration in any text, even in a timestamp, so the accepted form is stated here. */
 const durationPattern = /^(?:\d{1,7}(?:\.\d+)?[smhd]){1,4}$/;
@@ -10,21 +10,15 @@ export const parseSeconds = (text: string): number | undefined =>
   durationPattern.test(text) ? Math.round(parseDuration(text, 's') ?? 0) : undefined;
 
 /**
- * Parses the next local `HH:MM` after `from`, a delay after `from` such as `1h30m`, or an RFC 3339 timestamp.
+ * Parses the next local `HH:MM` after `from`, a delay after `from` such as `1h30m`, or a date with a time.
  *
  * @throws MendgateError `InvalidInput` for anything else.
  */
 export function parseRunTime(text: string, from: Date): Date {
-  if (z.iso.datetime({ offset: true }).safeParse(text).success) return new Date(text);
   const delaySeconds = parseSeconds(text);
   if (delaySeconds !== undefined) return new Date(from.getTime() + delaySeconds * 1000);
   const clock = /^([01]?\d|2[0-3]):([0-5]\d)$/.exec(text);
-  if (clock === null)
-    throw new MendgateError(
-      'InvalidInput',
-      `"${text}" is not a time`,
-      'Write it as 02:00, 90m or 2027-01-15T02:00:00+01:00.',
-    );
+  if (clock === null) return new Date(parseTypedTime(text, getHostTimeZone(), '02:00, 90m or 2027-01-15 02:00'));
   const onDay = (days: number) =>
     new Date(from.getFullYear(), from.getMonth(), from.getDate() + days, Number(clock[1]), Number(clock[2]));
   return onDay(0) > from ? onDay(0) : onDay(1);

@@ -1,7 +1,9 @@
 import { Option } from 'commander';
 import type { ChangeReport } from '../../contracts/changes/report.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { addSeconds, type Instant, PlatformTime } from '../../contracts/common/time.ts';
+import { addSeconds, type Instant } from '../../contracts/common/time.ts';
+import { getHostTimeZone } from '../../contracts/common/time-zone.ts';
+import { parseTypedTime } from '../../shared/common/typed-time.ts';
 import { toChangeReport } from '../../views/changes/list.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { defineCommand } from '../define-command.ts';
@@ -29,8 +31,8 @@ export const changesCommand = defineCommand({
   options: [
     new Option('--cluster <id>', 'Required if there are several. For AWS resources, aws:REGION').conflicts('snapshot'),
     new Option('-n, --namespace <name>', 'Only this namespace and cluster-scoped objects'),
-    new Option('--since <time>', 'A duration such as 30m, 2h or 7d, or an RFC 3339 time (default: 24h)'),
-    new Option('--until <time>', 'A duration or an RFC 3339 time (default: now)'),
+    new Option('--since <time>', 'A duration such as 30m, 2h or 7d, or a date and time (default: 24h)'),
+    new Option('--until <time>', 'A duration or a date and time (default: now)'),
     new Option('--limit <n>', `Maximum number of changes (default: ${defaultLimit})`),
     new Option('--snapshot <path>', 'Read changes.json in a snapshot, without a server'),
   ],
@@ -46,8 +48,8 @@ export const changesCommand = defineCommand({
     if (!(Number.isInteger(limit) && limit > 0))
       throw new MendgateError('InvalidInput', `--limit ${options.limit} is not valid`, 'Use a positive whole number.');
     const getPeriod = (now: Instant) => ({
-      from: parseTime('--since', options.since, now),
-      to: parseTime('--until', options.until, now),
+      from: parseTime(options.since, now),
+      to: parseTime(options.until, now),
     });
     const moreHint = 'Raise --limit.';
     if (snapshot !== undefined) {
@@ -80,14 +82,10 @@ async function readIncidentChanges(client: ApiClient, prefix: string, options: C
   return { heading: `Changes for incident ${incident.id} until ${formatMinute(report.until)}`, report, moreHint };
 }
 
-function parseTime(option: string, text: string | undefined, now: Instant): Instant | undefined {
+function parseTime(text: string | undefined, now: Instant): Instant | undefined {
   if (text === undefined) return undefined;
   const seconds = parseSeconds(text);
-  const time = seconds === undefined ? PlatformTime.safeParse(text).data : addSeconds(now, -seconds);
-  if (time !== undefined) return time;
-  throw new MendgateError(
-    'InvalidInput',
-    `${option} ${text} is not a time`,
-    'Examples: 30m, 7d, 2026-03-01T12:00:00Z.',
-  );
+  return seconds === undefined
+    ? parseTypedTime(text, getHostTimeZone(), '30m, 7d or 2027-01-15 02:00')
+    : addSeconds(now, -seconds);
 }

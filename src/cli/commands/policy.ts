@@ -11,6 +11,7 @@ import { defineCommand } from '../define-command.ts';
 import { readSettingText } from '../options.ts';
 import { colorize, createProgressBar, printLine, printTable } from '../output/terminal.ts';
 import { formatMinute } from '../output/time.ts';
+import { parseRunTime } from '../run-time.ts';
 
 type SimulateOptions = SimulationRequest['plan'] &
   Omit<SimulationRequest['alert'], 'title'> & { at?: string; policy?: string; autonomy?: string };
@@ -52,7 +53,7 @@ export const policyCommand = defineCommand({
         new Option('--replicas <count>', 'Affected pods (default: 1)').argParser(Number),
         new Option('--steps <count>', 'Steps in the plan (default: 1)').argParser(Number),
         new Option('--irreversible', 'A step cannot be undone'),
-        new Option('--at <time>', 'An RFC 3339 time (default: now)'),
+        new Option('--at <time>', 'A date and time, in local time unless a zone follows (default: now)'),
         new Option('--policy <file>', 'A draft to use instead of the saved policy'),
         autonomyOption,
       ],
@@ -61,7 +62,8 @@ export const policyCommand = defineCommand({
         'config policy simulate HighErrorRate --policy policy.json --at 2027-11-26T09:00:00-05:00',
       ],
       run({ client, args: { title } }, options: SimulateOptions) {
-        const { severity, cluster, namespace, at, policy, autonomy, ...plan } = options;
+        const { severity, cluster, namespace, at: time, policy, autonomy, ...plan } = options;
+        const at = time === undefined ? undefined : parseRunTime(time, new Date()).toISOString();
         const alert = { title, severity, cluster, namespace };
         return client.call('simulate-policy', { body: { alert, plan, at, ...readDraft(policy, autonomy) } });
       },

@@ -1,22 +1,30 @@
 import { Option } from 'commander';
-import { parseMatcher } from '../../contracts/alerts/suppression.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { formatWeekly, parseWeekly } from '../../contracts/common/time.ts';
-import { formatSelection } from '../../views/alerts/suppression.ts';
+import { parseSelector } from '../../shared/alerts/matcher-syntax.ts';
+import { parseWeekly } from '../../shared/common/typed-time.ts';
+import { sanitizeLine } from '../../text/text.ts';
+import { describePreview, formatSelection, formatSilence } from '../../views/alerts/suppression.ts';
+import { formatWeekly } from '../../views/common/time.ts';
 import { fetchMatches } from '../client/lookup.ts';
 import { defineCommand } from '../define-command.ts';
 import { collectValues } from '../options.ts';
 import { printLine, printTable } from '../output/terminal.ts';
 import { formatMinute } from '../output/time.ts';
-import { parseSeconds } from '../run-time.ts';
+import { parseRunTime, parseSeconds } from '../run-time.ts';
 
 interface AddOptions {
   comment: string;
   duration?: string;
   start?: string;
+  end?: string;
   weekly?: string;
   except?: string[];
 }
+
+const exceptOption = new Option(
+  '--except <matchers>',
+  'Not the alerts that satisfy all of these matchers (repeatable)',
+).argParser(collectValues);
 
 /** The `silences` commands. */
 export const silencesCommand = defineCommand({
@@ -47,36 +55,52 @@ export const silencesCommand = defineCommand({
     }),
     defineCommand({
       usage: 'add <matchers...>',
-      description: 'Silence the alerts that match every NAME=VALUE pair; * stands for any text',
+      description: 'Silence the alerts that satisfy every matcher (=, !=, =~ or !~); * is any text',
       options: [
         new Option('--comment <text>', 'Why the alerts are silenced').makeOptionMandatory(),
         new Option('--duration <time>', 'How long, such as 30m, 2h or 7d (default: 1h, or a year with --weekly)'),
-        new Option('--start <time>', 'RFC 3339 start time (default: now)'),
-        new Option('--weekly <times>', 'Only at these times in UTC, such as "Sat,Sun 22:00-04:00"'),
-        new Option('--except <matcher>', 'Not the alerts that match this NAME=VALUE pair (repeatable)').argParser(
-          collectValues,
+        new Option('--start <time>', 'Such as "2027-01-05 14:00", in local time unless a zone follows (default: now)'),
+        new Option('--end <time>', 'When it ends, instead of --duration').conflicts('duration'),
+        new Option(
+          '--weekly <times>',
+          'Only at these times, such as "Sat,Sun 22:00-04:00", in UTC unless a zone follows',
         ),
+        exceptOption,
       ],
       examples: [
         'alerts silences add namespace=shop "title=KubePod*" --duration 2h --comment "Load test"',
-        'alerts silences add cluster=staging --weekly "Sun 02:00-04:00" --except severity=critical --comment Patching',
+        'alerts silences add cluster=staging --weekly "Sun 02:00-04:00 Europe/Berlin" --except severity=critical --comment Patching',
       ],
       run({ client, args: { matchers } }, options: AddOptions) {
-        const { comment, start, weekly, except, duration = weekly === undefined ? '1h' : '365d' } = options;
+        const { comment, start, end, weekly, except, duration = weekly === undefined ? '1h' : '365d' } = options;
+        const startsAt = start === undefined ? undefined : parseRunTime(start, new Date());
         const body = {
-          match: toMatcher(matchers),
-          except: except?.map((pair) => toMatcher([pair])),
-          weekly:
-            weekly === undefined
-              ? undefined
-              : (parseWeekly(weekly) ?? refuse(`--weekly ${weekly}`, 'Example: "Sat,Sun 22:00-04:00".')),
-          durationSeconds: parseSeconds(duration) || refuse(`--duration ${duration}`, 'Examples: 30m, 2h, 7d.'),
-          startsAt: start,
+          ...toSelection(matchers, except),
+          weekly: weekly === undefined ? undefined : parseWeekly(weekly),
+          startsAt: startsAt?.toISOString(),
+          ...(end === undefined
+            ? { durationSeconds: parseDuration(duration) }
+            : { endsAt: parseRunTime(end, startsAt ?? new Date()).toISOString() }),
           comment,
         };
         return client.call('create-silence', { body });
       },
-      print: ({ id, endsAt }) => printLine(`Created silence ${id}. It ends at ${formatMinute(endsAt)}.`),
+      print(silence) {
+        const period = `from ${formatMinute(silence.startsAt)} until ${formatMinute(silence.endsAt)}`;
+        printLine(`Created silence ${silence.id}, ${period}: ${sanitizeLine(formatSilence(silence))}`);
+      },
+    }),
+    defineCommand({
+      usage: 'preview <matchers...>',
+      description: 'List the firing alerts that a silence would match',
+      options: [exceptOption],
+      examples: ['alerts silences preview namespace=shop --except severity=critical'],
+      run: ({ client, args: { matchers } }, { except }: Pick<AddOptions, 'except'>) =>
+        client.call('preview-silence', { body: toSelection(matchers, except) }),
+      print(preview) {
+        for (const { text, alerts } of describePreview(preview))
+          printLine([text, ...alerts.map(sanitizeLine)].join('\n  '));
+      },
     }),
     defineCommand({
       usage: 'expire <id>',
@@ -113,10 +137,13 @@ export const silencesCommand = defineCommand({
   ],
 });
 
-const toMatcher = (pairs: string[]) =>
-  parseMatcher(pairs) ??
-  refuse(`the matchers ${pairs.join(' ')}`, 'Write NAME=VALUE once per name. Use * for any text.');
+const toSelection = (matchers: string[], except: string[] | undefined) => ({
+  match: parseSelector(matchers.join('\n')),
+  except: except?.map(parseSelector),
+});
 
-function refuse(input: string, hint: string): never {
-  throw new MendgateError('InvalidInput', `cannot parse ${input}`, hint);
+function parseDuration(text: string): number {
+  const seconds = parseSeconds(text);
+  if (seconds) return seconds;
+  throw new MendgateError('InvalidInput', `cannot parse --duration ${text}`, 'Examples: 30m, 2h, 7d.');
 }

@@ -1,26 +1,45 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
-import { Instant, WeeklyWindow } from '../common/time.ts';
+import { Instant } from '../common/time.ts';
+import { ZonedWeeklyWindow } from '../common/weekly.ts';
 import { Alert } from './alert.ts';
 
 /** Selects alerts by label or field. All entries must match in full, and `*` stands for any text. */
-export const AlertMatcher = z
+const Patterns = z
   .record(z.string().min(1).max(256), z.string().max(512))
   .refine((entries) => Object.keys(entries).length <= 20, 'must have at most 20 entries')
   .refine(
     (entries) => Object.values(entries).some((pattern) => /[^*]/.test(pattern)),
     'must name at least one value, so that it does not match every alert',
   );
-export type AlertMatcher = z.infer<typeof AlertMatcher>;
 
-/** Alerts that match one of these are not suppressed. */
-export const Exceptions = z.array(AlertMatcher).max(50);
+/** A matcher of Alertmanager. A missing label is empty, and a regular expression (RE2) must match the whole value. */
+const Matcher = z.strictObject({
+  name: z.string().min(1).max(256),
+  operator: z.enum(['=', '!=', '=~', '!~']),
+  value: z.string().max(512),
+});
+export type Matcher = z.infer<typeof Matcher>;
+
+/** Selects the alerts that satisfy all of its patterns or matchers. */
+const AlertSelector = z.union([Patterns, z.array(Matcher).min(1).max(20)]);
+export type AlertSelector = z.infer<typeof AlertSelector>;
+
+/** The alerts that a silence applies to. */
+export const Selection = z.strictObject({
+  match: AlertSelector,
+  /** Alerts that match one of these are not suppressed. */
+  except: z.array(AlertSelector).max(50).optional(),
+});
+export type Selection = z.infer<typeof Selection>;
+nameSchema({ Selection }, 'The alerts that a silence applies to.');
 
 const Rule = z.strictObject({
   /** Shown as the reason for the suppression. */
   name: z.string().min(1).max(200),
-  match: AlertMatcher,
-  except: Exceptions.optional(),
+  match: Patterns,
+  /** Alerts that match one of these are not suppressed. */
+  except: z.array(Patterns).max(50).optional(),
 });
 
 /** Standing rules for alerts that should not open incidents. */
@@ -49,13 +68,12 @@ export type SuppressionSettings = z.infer<typeof SuppressionSettings>;
 
 export const Silence = z.strictObject({
   id: z.string(),
-  match: AlertMatcher,
-  except: Exceptions.optional(),
+  ...Selection.shape,
   comment: z.string(),
   startsAt: Instant,
   endsAt: Instant,
   /** Limits the silence to these times of each week. */
-  weekly: WeeklyWindow.optional(),
+  weekly: ZonedWeeklyWindow.optional(),
   createdBy: z.string(),
 });
 export type Silence = z.infer<typeof Silence>;
@@ -85,14 +103,3 @@ export const SuppressedAlert = z.strictObject({
   incident: z.string().optional(),
 });
 export type SuppressedAlert = z.infer<typeof SuppressedAlert>;
-
-/** Parses `name=value` pairs. Returns undefined for a repeated name or another operator, such as `!=` or `=~`. */
-export function parseMatcher(pairs: readonly string[]): AlertMatcher | undefined {
-  const entries = new Map<string, string>();
-  for (const pair of pairs) {
-    const [, name, pattern = ''] = /^([^=!\s]+) ?=(?![~=])(.*)$/.exec(pair.trim()) ?? [];
-    if (name === undefined || entries.has(name)) return undefined;
-    entries.set(name, pattern.trim().replace(/^"(.*)"$/, '$1'));
-  }
-  return Object.fromEntries(entries);
-}

@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { Alert, Severity } from '../alerts/alert.ts';
-import { AlertMatcher, Exceptions, Silence, SuppressedAlert } from '../alerts/suppression.ts';
+import { Selection, Silence, SuppressedAlert } from '../alerts/suppression.ts';
 import { nameSchema } from '../common/schema-names.ts';
-import { WeeklyWindow } from '../common/time.ts';
+import { ZonedWeeklyWindow } from '../common/weekly.ts';
 import { StopVerificationRequest } from '../incidents/control.ts';
 import { Incident, TriageCorrection } from '../incidents/incident.ts';
 import { StatusName } from '../incidents/lifecycle.ts';
@@ -66,16 +66,48 @@ nameSchema({ TriageFeedback }, 'A correction or confirmation of the triage.');
 export const maxSilenceSeconds = 31_536_000;
 
 /** A new silence. It starts immediately unless `startsAt` is set. */
-export const CreateSilenceRequest = z.strictObject({
-  match: AlertMatcher,
-  except: Exceptions.optional(),
-  weekly: WeeklyWindow.refine(({ days }) => days.length <= 7, 'must have at most 7 days').optional(),
-  comment: Note.max(500),
-  startsAt: z.iso.datetime({ offset: true }).optional(),
-  durationSeconds: z.int().min(1).max(maxSilenceSeconds),
-});
+export const CreateSilenceRequest = z
+  .strictObject({
+    ...Selection.shape,
+    weekly: ZonedWeeklyWindow.refine(({ days }) => days.length <= 7, 'must have at most 7 days').optional(),
+    comment: Note.max(500),
+    startsAt: z.iso.datetime({ offset: true }).optional(),
+    endsAt: z.iso.datetime({ offset: true }).optional(),
+    durationSeconds: z.int().min(1).max(maxSilenceSeconds).optional(),
+  })
+  .refine(
+    ({ endsAt, durationSeconds }) => (endsAt === undefined) !== (durationSeconds === undefined),
+    'set either endsAt or durationSeconds',
+  );
 export type CreateSilenceRequest = z.infer<typeof CreateSilenceRequest>;
 nameSchema({ CreateSilenceRequest }, 'A new silence.');
+
+const MatchedAlerts = z.strictObject({
+  count: z.int(),
+  /** The first 20. */
+  items: z.array(
+    z.strictObject({
+      title: z.string(),
+      severity: Alert.shape.severity,
+      cluster: z.string().optional(),
+      namespace: z.string().optional(),
+      resource: z.string().optional(),
+      incident: z.string().optional(),
+    }),
+  ),
+});
+
+export const SilencePreview = z.strictObject({
+  /** How many firing alerts were checked: those of open incidents, and those that are suppressed. */
+  firing: z.int(),
+  /** False if there were too many to check them all. */
+  isComplete: z.boolean(),
+  silenced: MatchedAlerts,
+  /** The alerts that match, but that an exception lets through. */
+  excepted: MatchedAlerts,
+});
+export type SilencePreview = z.infer<typeof SilencePreview>;
+nameSchema({ SilencePreview }, 'The firing alerts that a silence would match.');
 
 const SilenceList = pageSchema(Silence);
 nameSchema({ SilenceList }, 'The active and scheduled silences.');
@@ -123,6 +155,14 @@ export const lifecycleRoutes = defineRoutes('lifecycle', ['clock', 'ids', 'store
     response: Silence,
     statuses: [201],
     errors: ['Unprocessable'],
+  },
+  'preview-silence': {
+    endpoint: 'POST /api/v1/silence-previews',
+    summary: 'List the firing alerts that a silence would match',
+    access: { role: 'viewer', scope: 'read' },
+    body: Selection,
+    idempotency: 'inherent',
+    response: SilencePreview,
   },
   'expire-silence': {
     endpoint: 'DELETE /api/v1/silences/:silence',

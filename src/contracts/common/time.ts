@@ -46,28 +46,5 @@ export function parseMillis(text: unknown): number | undefined {
 export const isClockSet = (millis: number | undefined): millis is number =>
   millis !== undefined && millis >= 946_684_800_000;
 
-/** Times are `HH:MM` in UTC and day 0 is Sunday. If `to` is not after `from`, the window ends on the next day. */
-export const WeeklyWindow = z.strictObject({
-  /** The days on which it starts. Day 0 is Sunday. */
-  days: z.array(z.int().min(0).max(6)).min(1),
-  /** The start, as `HH:MM`. */
-  from: z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/),
-  /** The end, as `HH:MM`. If it is not after the start, it is on the next day. */
-  to: z.string().regex(/^(([01]\d|2[0-3]):[0-5]\d|24:00)$/),
-});
-
-const dayNames = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
-
-/** Formats weekly times, as in `Sat,Sun 22:00-04:00 UTC`. */
-export const formatWeekly = ({ days, from, to }: z.infer<typeof WeeklyWindow>, timeZone = 'UTC'): string =>
-  `${days.map((day) => dayNames[day]).join()} ${from}-${to} ${timeZone}`;
-
-/** Parses the output of {@link formatWeekly}, with or without `UTC`. Returns undefined for any other text. */
-export function parseWeekly(text: string): z.infer<typeof WeeklyWindow> | undefined {
-  const [, names = '', from, to] = /^([a-z, ]+) (\d\d:\d\d)-(\d\d:\d\d)(?: UTC)?$/i.exec(text.trim()) ?? [];
-  const findDay = (name: string) => dayNames.findIndex((day) => day.toLowerCase() === name.trim().toLowerCase());
-  return WeeklyWindow.safeParse({ days: names.split(',').map(findDay), from, to }).data;
-}
-
 /** Sorts records oldest first. */
 export const compareByTime = (a: { at: Instant }, b: { at: Instant }): number => toMillis(a.at) - toMillis(b.at);

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { SuppressionSettings } from '../alerts/suppression.ts';
 import { HistorySettings } from '../changes/history.ts';
 import { nameSchema } from '../common/schema-names.ts';
-import { WeeklyWindow } from '../common/time.ts';
+import { ZonedWeeklyWindow } from '../common/weekly.ts';
 import { KnowledgeSettings } from '../knowledge/settings.ts';
 import { AutonomySettings, LearningSettings } from '../learning/settings.ts';
 import { ProbeSettings } from '../probes/settings.ts';
@@ -64,7 +64,7 @@ export const WorkflowSettings = z.strictObject({
   /** Days after its last change until an incident is deleted, with its audit log. If omitted, incidents are kept forever. */
   incidentRetentionDays: z.int().min(1).max(3650).optional(),
   /** Maintenance windows in which execution may start. An empty list allows any time. */
-  windows: z.array(WeeklyWindow),
+  windows: z.array(ZonedWeeklyWindow),
 });
 export type WorkflowSettings = z.infer<typeof WorkflowSettings>;
 nameSchema({ WorkflowSettings }, 'Workflow timeouts, limits and maintenance windows.');

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
-import { Instant, WeeklyWindow } from '../common/time.ts';
-import { isTimeZone } from '../common/time-zone.ts';
+import { Instant } from '../common/time.ts';
+import { TimeZone, WeeklyWindow } from '../common/weekly.ts';
 import { Risk } from './plan.ts';
 
 /**
@@ -46,7 +46,7 @@ const LocalTime = z
 export const Freeze = z
   .strictObject({
     name: Name,
-    timeZone: Name.refine(isTimeZone, 'must be UTC or an IANA time zone, such as Europe/Berlin'),
+    timeZone: TimeZone,
     start: LocalTime.optional(),
     end: LocalTime.optional(),
     weekly: WeeklyWindow.optional(),

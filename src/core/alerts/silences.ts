@@ -1,11 +1,13 @@
 import type { Silence } from '../../contracts/alerts/suppression.ts';
-import type { CreateSilenceRequest } from '../../contracts/api/lifecycle.ts';
+import { type CreateSilenceRequest, maxSilenceSeconds } from '../../contracts/api/lifecycle.ts';
 import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { addSeconds, formatWeekly, type Instant, parseInstant } from '../../contracts/common/time.ts';
+import { addSeconds, type Instant, parseInstant, secondsBetween } from '../../contracts/common/time.ts';
 import { type AuditEntryDraft, type EventName, tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import { sanitizeLine } from '../../text/text.ts';
-import { formatSelection } from '../../views/alerts/suppression.ts';
+import { formatSilence } from '../../views/alerts/suppression.ts';
+import { formatUtcMinute } from '../../views/common/time.ts';
+import { getEarliestRunTime } from '../platform/common/maintenance-window.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
@@ -13,6 +15,7 @@ import { commit } from '../platform/store/commit.ts';
 import { keys, prefixes, silencePartition } from '../platform/store/keys.ts';
 import { listItems, requireItem } from '../platform/store/read.ts';
 import { createItem, deleteItem, schemas } from '../platform/store/schemas.ts';
+import { checkSelection } from './matching.ts';
 
 /** Every delivery reads all silences. */
 const maxSilences = 200;
@@ -37,30 +40,23 @@ export async function pruneSilences(store: Store, tenant: string, now: Instant):
 /**
  * Creates a silence.
  *
- * @throws MendgateError `InvalidInput` if its period is over, or `Unprocessable` if there are too many silences.
+ * @throws MendgateError `InvalidInput` if its matchers are invalid or it would never apply, or `Unprocessable` if there are too many silences.
  */
 export async function createSilence(
   { store, clock, ids }: Pick<Ports, 'store' | 'clock' | 'ids'>,
   user: User,
   request: CreateSilenceRequest,
 ): Promise<Silence> {
+  checkSelection(request);
   const { tenant } = user;
   const now = clock.now();
-  const startsAt = parseInstant(request.startsAt ?? now);
-  if (startsAt === undefined || addSeconds(startsAt, request.durationSeconds) <= now)
-    throw new MendgateError(
-      'InvalidInput',
-      `a silence that starts at ${request.startsAt} would have no effect`,
-      'Correct the start time or the duration.',
-    );
   const silence: Silence = {
     id: ids.next(),
     match: request.match,
     except: request.except,
     weekly: request.weekly,
     comment: redactText(sanitizeLine(request.comment)),
-    startsAt,
-    endsAt: addSeconds(startsAt, request.durationSeconds),
+    ...getPeriod(request, now),
     createdBy: user.id,
   };
   await commit(store, { tenant, incident: tenantLogId }, async () => {
@@ -79,6 +75,22 @@ export async function createSilence(
   return silence;
 }
 
+function getPeriod(request: CreateSilenceRequest, now: Instant): Pick<Silence, 'startsAt' | 'endsAt'> {
+  const refuse = (message: string): never => {
+    throw new MendgateError('InvalidInput', message, 'Correct its start, its end or its duration.');
+  };
+  const read = (time: string) => parseInstant(time) ?? refuse(`${time} is not between 1970 and 2100`);
+  const startsAt = read(request.startsAt ?? now);
+  const endsAt = read(request.endsAt ?? addSeconds(startsAt, request.durationSeconds ?? 0));
+  if (secondsBetween(startsAt, endsAt) > maxSilenceSeconds) refuse('a silence can last at most a year');
+  const firstAt = getEarliestRunTime(request.weekly ? [request.weekly] : [], startsAt > now ? startsAt : now);
+  if (firstAt >= endsAt)
+    refuse(
+      `the silence would have no effect, because it ends at ${formatUtcMinute(endsAt)} and cannot apply before ${formatUtcMinute(firstAt)}`,
+    );
+  return { startsAt, endsAt };
+}
+
 /** Ends a silence now. Throws `NotFound` if it does not exist. */
 export async function expireSilence(store: Store, user: User, id: string, now: Instant): Promise<Silence> {
   const load = () => requireItem(store, schemas.silence, keys.silence(user.tenant, id), `silence ${id}`);
@@ -92,8 +104,7 @@ export async function expireSilence(store: Store, user: User, id: string, now: I
 }
 
 function buildEntry(event: EventName, silence: Silence, user: User, at: Instant): AuditEntryDraft {
-  const { id, weekly, comment, startsAt, endsAt } = silence;
-  const message = formatSelection(silence) + (weekly ? `, every ${formatWeekly(weekly)}` : '');
-  const detail = { message, reason: comment, startsAt, endsAt };
+  const { id, comment, startsAt, endsAt } = silence;
+  const detail = { message: formatSilence(silence), reason: comment, startsAt, endsAt };
   return { at, actor: { kind: 'user', id: user.id }, event, subject: id, detail };
 }

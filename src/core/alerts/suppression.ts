@@ -1,10 +1,5 @@
 import { type Alert, sendsResolveEvent } from '../../contracts/alerts/alert.ts';
-import type {
-  AlertMatcher,
-  Silence,
-  SuppressedAlert,
-  SuppressionSettings,
-} from '../../contracts/alerts/suppression.ts';
+import type { Selection, Silence, SuppressedAlert, SuppressionSettings } from '../../contracts/alerts/suppression.ts';
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import { getEarliestRunTime } from '../platform/common/maintenance-window.ts';
@@ -17,6 +12,7 @@ import { deleteItem, schemas, upsertItem } from '../platform/store/schemas.ts';
 import { findOtherAccount } from './accounts.ts';
 import { getRecheckTime } from './alarms/suppression.ts';
 import { type AlertDelivery, type IncomingAlert, takeAlertBatch } from './incoming.ts';
+import { isSelected, type ReceivedAlert } from './matching.ts';
 import { listSilences } from './silences.ts';
 
 /** How long a suppressed alert stays listed after it was last seen. */
@@ -30,8 +26,6 @@ export type SuppressionRules = Pick<SuppressionSettings, 'heartbeats' | 'filters
 
 /** Why an alert is suppressed. */
 export type Suppression = Pick<SuppressedAlert, 'kind' | 'reason' | 'until' | 'wasFound'> & { timeoutSeconds?: number };
-
-type ReceivedAlert = Pick<SuppressedAlert, 'alert' | 'webhook' | 'cluster'>;
 
 /** Loads the suppression settings and the silences. */
 export async function loadSuppressionRules(
@@ -49,8 +43,7 @@ export function findSuppression(
   candidate: ReceivedAlert,
   now: Instant,
 ): Suppression | undefined {
-  const applies = ({ match, except = [] }: { match: AlertMatcher; except?: AlertMatcher[] | undefined }) =>
-    matchesAlert(match, candidate) && !except.some((matcher) => matchesAlert(matcher, candidate));
+  const applies = (selection: Selection) => isSelected(selection, candidate);
 
   const heartbeat = rules.heartbeats.find(applies);
   if (heartbeat) return { kind: 'heartbeat', reason: heartbeat.name, timeoutSeconds: heartbeat.timeoutSeconds };
@@ -62,42 +55,6 @@ export function findSuppression(
     startsAt <= now && (!weekly || getEarliestRunTime([weekly], now) === now);
   const silence = rules.silences.find((item) => applies(item) && isActive(item));
   return silence && { kind: 'silence', reason: `Silenced by ${silence.createdBy}: ${silence.comment}` };
-}
-
-/** A name can be both a field and a label, such as `severity`. Either value may match. */
-function matchesAlert(matcher: AlertMatcher, { alert, webhook, cluster }: ReceivedAlert): boolean {
-  const { title, source, severity, environment, namespace, workload, service, resource } = alert;
-  const fields = {
-    title,
-    source,
-    severity,
-    environment,
-    namespace,
-    workload,
-    service,
-    webhook,
-    cluster,
-    resource: resource?.name,
-  };
-  const sources: Record<string, unknown>[] = [fields, alert.labels];
-  return Object.entries(matcher).every(([name, pattern]) =>
-    sources.some(({ [name]: value }) => typeof value === 'string' && matchesWildcard(pattern, value)),
-  );
-}
-
-/** Matches text where `*` is any text. Does not backtrack, so no pattern can stall ingestion. */
-export function matchesWildcard(pattern: string, text: string): boolean {
-  const [first = '', ...parts] = pattern.split('*');
-  const last = parts.pop();
-  if (last === undefined) return text === pattern;
-  if (!text.startsWith(first)) return false;
-  let position = first.length;
-  for (const part of parts) {
-    const index = text.indexOf(part, position);
-    if (index < 0) return false;
-    position = index + part.length;
-  }
-  return text.slice(position).endsWith(last);
 }
 
 /** Whether the alert opens an incident when its suppression ends. */

@@ -4,7 +4,7 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Runbook } from '../../contracts/runbooks/runbook.ts';
 import { getQueryTerms, splitCamelCase, splitWords } from '../../shared/knowledge/text.ts';
 import { normalizeLine } from '../../text/text.ts';
-import { matchesWildcard } from '../alerts/suppression.ts';
+import { matchesWildcard } from '../alerts/matching.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Embedder } from '../platform/ports/knowledge.ts';
 

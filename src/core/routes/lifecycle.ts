@@ -10,6 +10,7 @@ import { buildStopRequest } from '../incidents/controls/stop-verification.ts';
 import { mergeIncidents } from '../incidents/merge.ts';
 import { buildFixReport } from '../incidents/reported-fixes/report.ts';
 import { requestErasure } from '../incidents/retention/erase.ts';
+import { previewSilence } from '../incidents/silence-preview.ts';
 import { splitIncident } from '../incidents/split.ts';
 import { type Origin, refuseIfErased, requireIncident, type Transition } from '../incidents/transitions.ts';
 import { commit } from '../platform/store/commit.ts';
@@ -57,6 +58,7 @@ export const lifecycleHandlers = defineHandlers('lifecycle', {
     status: 201,
     body: await createSilence(ports, user, body),
   }),
+  'preview-silence': async ({ store }, { user, body }) => ok(await previewSilence(store, user.tenant, body)),
   'expire-silence': async ({ store, clock }, { user, params }) =>
     ok(await expireSilence(store, user, params.silence, clock.now())),
   'list-suppressed-alerts': async ({ store }, { user, query }) => {

@@ -1,11 +1,30 @@
-import { AlertMatcher, Silence } from '../../contracts/alerts/suppression.ts';
-
-/** Formats a matcher as `name=value` pairs. */
-const formatMatcher = (matcher: AlertMatcher): string =>
-  Object.entries(matcher)
-    .map(([name, pattern]) => `${name}=${pattern}`)
-    .join(' ');
+import type { Selection, Silence } from '../../contracts/alerts/suppression.ts';
+import type { SilencePreview } from '../../contracts/api/lifecycle.ts';
+import { formatSelector } from '../../shared/alerts/matcher-syntax.ts';
+import { formatCount } from '../../text/text.ts';
+import { formatWeekly } from '../common/time.ts';
 
 /** Formats the alerts that a silence selects. */
-export const formatSelection = ({ match, except = [] }: Silence): string =>
-  [match, ...except].map(formatMatcher).join(', except ');
+export const formatSelection = ({ match, except = [] }: Selection): string =>
+  [match, ...except].map(formatSelector).join('; except ');
+
+/** Formats what a silence selects, and when in a week. */
+export const formatSilence = (silence: Silence): string =>
+  formatSelection(silence) + (silence.weekly ? `; every ${formatWeekly(silence.weekly)}` : '');
+
+/** Words the preview of a silence as sentences, each with the alerts that it counts. */
+export function describePreview(preview: SilencePreview): { text: string; alerts: string[] }[] {
+  const { firing, isComplete, silenced, excepted } = preview;
+  const all = formatCount(firing, 'firing alert') + (isComplete ? '' : ' that were checked');
+  const text = firing === 0 ? 'No alert is firing now.' : `It silences ${silenced.count || 'none'} of ${all}.`;
+  const exceptions = { text: `Its exceptions let ${excepted.count} through.`, alerts: listAlerts(excepted) };
+  return [{ text, alerts: listAlerts(silenced) }, ...(excepted.count > 0 ? [exceptions] : [])];
+}
+
+function listAlerts({ count, items }: SilencePreview['silenced']): string[] {
+  const lines = items.map(({ title, severity, cluster, namespace, resource }) => {
+    const location = [cluster, namespace, resource].filter(Boolean).join('/');
+    return `${title} (${[severity, location].filter(Boolean).join(', ')})`;
+  });
+  return count > items.length ? [...lines, `and ${count - items.length} more`] : lines;
+}

@@ -1,4 +1,5 @@
-import { Instant } from '../../contracts/common/time.ts';
+import type { Instant } from '../../contracts/common/time.ts';
+import { dayNames, type ZonedWeeklyWindow } from '../../contracts/common/weekly.ts';
 
 /** Formats seconds as a duration, for example `1 h 20 min` or `45 s`. */
 export function formatDuration(seconds: number): string {
@@ -20,3 +21,11 @@ export function formatRoughDuration(totalSeconds: number): string {
 
 /** Formats as `2026-03-01 12:00 UTC`, for readers whose time zone is unknown. */
 export const formatUtcMinute = (instant: Instant): string => `${instant.slice(0, 10)} ${instant.slice(11, 16)} UTC`;
+
+/** Formats the days and times of a weekly window, as in `Sat,Sun 22:00-04:00`. */
+export const formatWeeklyTimes = ({ days, from, to }: ZonedWeeklyWindow): string =>
+  `${days.map((day) => dayNames[day]?.slice(0, 3)).join()} ${from}-${to}`;
+
+/** Formats a weekly window with its time zone. */
+export const formatWeekly = (window: ZonedWeeklyWindow): string =>
+  `${formatWeeklyTimes(window)} ${window.timeZone ?? 'UTC'}`;

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
+import { pickTimeZone, pickWeekly } from '../../support/browser/times.ts';
 import { runCli } from '../../support/process/server-process.ts';
 import {
   findAccessibilityViolations,
@@ -12,7 +13,7 @@ import {
 
 const browser = setUpBrowser();
 
-test('creates, merges, splits, corrects and closes an incident, and manages a silence', async () => {
+test('creates, merges, splits, corrects and closes an incident', async () => {
   const server = await startDemoServer();
   const { page } = await browser.open();
   await signInToConsole(page, server);
@@ -63,22 +64,50 @@ test('creates, merges, splits, corrects and closes an incident, and manages a si
   await choose('Close incident');
   await submit('Close incident', { Reason: 'Fixed by the vendor' });
   await waitForIncidentState(page, 'closed');
+});
 
-  await page.getByRole('link', { name: 'Incidents' }).first().click();
+test('a silence does what its form and its preview say', async () => {
+  const server = await startDemoServer();
+  const { page } = await browser.open();
+  await signInToConsole(page, server);
+  await server.waitForApprovalRequest();
   await page.getByRole('link', { name: 'Silences' }).click();
-  await click('Create silence');
-  await submit('Create silence', {
-    Matchers: 'namespace=payments',
-    Except: 'severity=critical',
-    'Repeat weekly': 'Sat,Sun 22:00-04:00',
-    Comment: 'Load test',
-  });
-  await page.getByText('Every Sat,Sun 22:00-04:00 UTC').waitFor();
-  await page.getByRole('heading', { name: 'namespace=payments' }).waitFor();
-  await capture('active-silence');
+  await page.getByRole('button', { name: 'Create silence' }).click();
+  const dialog = page.getByRole('dialog');
+  const fill = (label: string, text: string) => dialog.getByLabel(label, { exact: true }).fill(text);
+  const see = (text: string | RegExp) => page.getByText(text).first().waitFor();
+
+  await fill('Matchers', 'namespace=shop,web');
+  await see('otherwise namespace=~"shop|web"');
+  await fill('Matchers', 'namespace=shop title=Kube*');
+  await see(/It silences 1 of \d+ firing alert/);
+  await fill('Except', 'severity=critical, team=db\nworkload=cart');
+  await see('Its exceptions let 1 through.');
+
+  // That day is a Monday.
+  await fill('Start', '2099-01-05T14:00');
+  await fill('End', '2099-01-06T14:00');
+  await pickWeekly(page, ['Sat', 'Sun'], '22:00', '04:00');
+  await pickTimeZone(page, 'Europe/Berlin');
+  await fill('Comment', 'Patching');
+  await dialog.getByRole('button', { name: 'Create silence' }).click();
+  await see('would have no effect');
+  await page.screenshot({ path: join(getScreenshotDir(), 'create-silence.png'), animations: 'disabled' });
   expect(await findAccessibilityViolations(page)).toEqual([]);
-  await click('Expire');
-  await page.getByText('No silences').waitFor();
+  await submitDialog(page, 'Create silence', { End: '2099-02-01T00:00' });
+
+  await see('Every Sat,Sun 22:00-04:00 Europe/Berlin');
+  expect(await server.get('/api/v1/silences')).toMatchObject({
+    items: [
+      {
+        match: { namespace: 'shop', title: 'Kube*' },
+        except: [{ severity: 'critical', team: 'db' }, { workload: 'cart' }],
+        startsAt: '2099-01-05T13:00:00.000Z',
+      },
+    ],
+  });
+  await page.getByRole('button', { name: 'Expire' }).click();
+  await see('No silences');
 });
 
 test('keeps a plan that is being verified, and then undoes it', async () => {

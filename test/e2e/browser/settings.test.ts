@@ -5,6 +5,7 @@ import autonomy from '../../../layers/default-config/autonomy.json' with { type:
 import guardrails from '../../../layers/default-config/guardrails.json' with { type: 'json' };
 import policy from '../../../layers/default-config/policy.json' with { type: 'json' };
 import { openSettings, signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
+import { pickTimeZone, pickWeekly } from '../../support/browser/times.ts';
 import { serve } from '../../support/connectors/helpers.ts';
 import { startFakePrometheus } from '../../support/fakes/fake-prometheus.ts';
 import { readToken, startGitHost, token } from '../../support/fakes/git-host.ts';
@@ -70,17 +71,17 @@ test('forms change only their part of a setting, and neither they nor JSON overw
   expect(await read('autonomy')).toEqual({ ...autonomy, minSuccesses: 3, overrides });
 
   await click('Add freeze');
-  await fill('Repeat weekly', 'Sun,Sat 00:00-24:00');
+  await pickWeekly(page, ['Sun', 'Sat'], '00:00', '00:00');
   await fill('Name', 'Weekend');
-  await fill('Time zone', 'Europe/Berlin');
+  await pickTimeZone(page, 'Europe/Berlin');
   await fill('Until', '2099-01-01T00:00');
   await fill('From', '2099-02-01T00:00');
   await see('Choose a time after the start.');
   await fill('From', '');
   await see('Effect on past incidents');
   await submitDialog(page, 'Add freeze');
-  await see('until 2099-01-01 00:00 every Sun,Sat 00:00-24:00 Europe/Berlin');
-  const weekly = { days: [0, 6], from: '00:00', to: '24:00' };
+  await see('until 2099-01-01 00:00 every Sun,Sat 00:00-00:00 Europe/Berlin');
+  const weekly = { days: [0, 6], from: '00:00', to: '00:00' };
   const freezes = [{ name: 'Weekend', timeZone: 'Europe/Berlin', end: '2099-01-01T00:00', weekly }];
   expect(await read('policy')).toEqual({ ...policy, freezes });
   await inspect('freezes');

@@ -55,7 +55,7 @@ test('reads an incident or a period from the server', async () => {
   expect((await changes('-n', 'shop')).stdout).toContain('CI reported the deployment of v2 (commit 4f2a9c1)');
   expect((await changes('-n', 'payments')).stdout).not.toContain('CI reported');
   expectCliError(await changes(incident, '--since', '2h'), 2, /--since cannot be used with an incident/);
-  expectCliError(await changes('--since', 'yesterday'), 2, /--since yesterday is not a time/);
+  expectCliError(await changes('--since', 'yesterday'), 2, /"yesterday" is not a time/);
 });
 
 test('a new snapshot gets its history from the local server while that is running', async () => {

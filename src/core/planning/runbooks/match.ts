@@ -4,7 +4,7 @@ import { splitFindings } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { RunbookMatch } from '../../../contracts/runbooks/definition.ts';
 import type { Runbook } from '../../../contracts/runbooks/runbook.ts';
-import { matchesWildcard } from '../../alerts/suppression.ts';
+import { matchesWildcard } from '../../alerts/matching.ts';
 import { attempt, createResolver, isTrue } from './template.ts';
 
 /** Returns the `alert`, `resource` and `causes` variables. A run without an alert has empty ones. */

@@ -57,6 +57,37 @@ test('suppresses alerts at the weekly times of a silence, apart from exceptions'
   expect((await server.incident()).alerts).toBe(2);
 });
 
+test('previews a silence, and refuses one that is invalid or could never apply', async () => {
+  const server = await startLifecycleServer();
+  await server.fire({ ...cart, severity: 'warning' });
+  await server.fire({ ...unexplained, severity: 'critical' });
+  const send = (path: string, body: object) => server.send('POST', `/api/v1/${path}`, { as: 'ada', body });
+  const matching = (value: string) => [{ name: 'alertname', operator: '=~', value }];
+  const selection = { match: matching('Kube.*|High.*'), except: [{ severity: 'critical' }] };
+  expect((await send('silence-previews', selection)).body).toMatchObject({
+    firing: 2,
+    silenced: { count: 1, items: [{ title: cart.alertname }] },
+    excepted: { count: 1, items: [{ title: unexplained.alertname }] },
+  });
+
+  const valid = { ...selection, comment: 'Patching', durationSeconds: 3600 };
+  for (const [change, reason] of [
+    [{ match: matching('*Kube') }, 'not a valid regular expression'],
+    [{ match: matching('.*') }, 'matches every alert'],
+    [{ match: matching('(a{100}){100}') }, 'too complex'],
+    [{ weekly: { days: [3], from: '08:00', to: '09:00', timeZone: 'Asia/Tokyo' } }, 'would have no effect'],
+    [{ durationSeconds: undefined, endsAt: '2001-01-01T00:00:00Z' }, 'would have no effect'],
+  ] as const) {
+    const response = await send('silences', { ...valid, ...change });
+    expectProblem(response, 400, 'InvalidInput');
+    expect(response.body.detail).toContain(reason);
+  }
+
+  await send('silences', valid);
+  await server.fire({ ...cart, alertname: 'KubeJobFailed', severity: 'warning' });
+  expect((await server.get('suppressed-alerts')).items).toMatchObject([{ alert: { title: 'KubeJobFailed' } }]);
+});
+
 test('counts a heartbeat, escalates once when it stops and closes when it resumes', async () => {
   const server = await startLifecycleServer();
   const watchdog = { alertname: 'Watchdog' };

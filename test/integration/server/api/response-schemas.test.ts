@@ -269,6 +269,7 @@ test('every route returns its declared response, and every change is audited', a
   await call('process-error', {}, { body: failingPod, status: 202 });
   await call('get-strategy', { strategy: sampleStrategy?.id ?? '' });
   await call('list-silences');
+  await call('preview-silence', {}, { body: { match: silence.match } });
   await call('report-deployment', {}, { body: { namespace: 'shop', workload: 'cart', version: 'v2' }, status: 201 });
   await call('list-changes');
   await call('save-manifest', {}, { body: { source: '{ name: shop, services: [{ name: web, container: web }] }' } });

@@ -26,6 +26,7 @@ export const otherRoutes: Record<string, RouteId[]> = {
     'create-diagnosis',
     'check-alert-coverage',
     'preview-requests',
+    'preview-silence',
     'simulate-reflection',
     'simulate-policy',
     'replay-policy',

@@ -1,8 +1,11 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Alert } from '../../../../src/contracts/alerts/alert.ts';
-import { formatWeekly, parseWeekly, toInstant } from '../../../../src/contracts/common/time.ts';
+import { toInstant } from '../../../../src/contracts/common/time.ts';
 import { findSuppression, isReleasable } from '../../../../src/core/alerts/suppression.ts';
+import { getEarliestRunTime } from '../../../../src/core/platform/common/maintenance-window.ts';
+import { parseTypedTime, parseWeekly } from '../../../../src/shared/common/typed-time.ts';
+import { formatWeekly } from '../../../../src/views/common/time.ts';
 
 const formatTime = (minutes: number) =>
   [Math.floor(minutes / 60), minutes % 60].map((part) => String(part).padStart(2, '0')).join(':');
@@ -58,7 +61,37 @@ test('weekly times are parsed as they are printed', async () => {
   await fc.assert(fc.property(weekly, (times) => void expect(parseWeekly(formatWeekly(times))).toEqual(times)));
 });
 
-test.for(['', 'Sun', 'Someday 02:00-04:00', 'Mon-Fri 02:00-04:00', 'Sun 25:00-04:00', 'Sun 02:00-04:00 CET'])(
+test.for(['', 'Sun', 'Someday 02:00-04:00', 'Sun 25:00-04:00', 'Sun 02:00-04:00 CST'])(
   'refuses the weekly times "%s"',
-  (text) => expect(parseWeekly(text)).toBeUndefined(),
+  (text) => expect(() => parseWeekly(text)).toThrow(/no days or no times|not the name of one time zone/),
+);
+
+test.for([
+  ['Fri-Mon 9:00–12:00 Europe/Berlin', '2027-01-05T12:00:00.000Z', '2027-01-08T08:00:00.000Z'],
+  ['Fri-Mon 9:00–12:00 Europe/Berlin', '2027-07-05T07:30:00.000Z', '2027-07-05T07:30:00.000Z'],
+  ['Monday 00:30-01:00 Asia/Kolkata', '2027-01-03T12:00:00.000Z', '2027-01-03T19:00:00.000Z'],
+  // The clocks skip from 02:00 to 03:00 on that day.
+  ['Sun 02:30-04:00 Europe/Berlin', '2027-03-27T12:00:00.000Z', '2027-03-28T01:00:00.000Z'],
+] as const)('the window %s is next open after %s at %s', ([text, now, expected]) =>
+  expect(getEarliestRunTime([parseWeekly(text)], now)).toBe(expected),
+);
+
+test.for([
+  '2027-01-05 14:00',
+  '2027-01-05T14:00:00',
+  '2027-01-05 13:00 utc',
+  '2027-01-05 8:00 America/New_York',
+  '2027-01-05t15:00+0200',
+])('reads the time %s', (text) => expect(parseTypedTime(text, 'Europe/Berlin')).toBe('2027-01-05T13:00:00.000Z'));
+
+test.for([
+  ['01/05/2027 14:00', '2027-05-01 14:00 or 2027-01-05 14:00'],
+  ['2027-10-31 02:30', '2027-10-31 00:30 UTC or 2027-10-31 01:30 UTC'],
+  ['2027-03-28 02:30', 'an hour later'],
+  ['2027-01-05 14:00 CST', 'Chicago or Shanghai'],
+  ['2027-02-30 14:00', 'Write it as'],
+] as const)('refuses the time %s, with its readings', ([text, hint]) =>
+  expect(() => parseTypedTime(text, 'Europe/Berlin')).toThrow(
+    expect.objectContaining({ hint: expect.stringContaining(hint) }),
+  ),
 );

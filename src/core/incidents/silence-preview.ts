@@ -1,0 +1,82 @@
+// Lists the firing alerts that a new silence would match, so that a user can check its matchers.
+import pMap from 'p-map';
+import type { Selection } from '../../contracts/alerts/suppression.ts';
+import type { SilencePreview } from '../../contracts/api/lifecycle.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
+import { checkSelection, isSelected, matchesSelector, type ReceivedAlert } from '../alerts/matching.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { incidentPartition, indexes, prefixes } from '../platform/store/keys.ts';
+import { iterateList, loadItems } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
+import { listIncidents } from './list.ts';
+
+const maxIncidents = 100;
+const maxSuppressed = 1000;
+const maxListed = 20;
+
+type Candidate = ReceivedAlert & { incident?: string };
+
+/** @throws MendgateError `InvalidInput` if no silence can have this selection. */
+export async function previewSilence(store: Store, tenant: string, selection: Selection): Promise<SilencePreview> {
+  checkSelection(selection);
+  const [open, suppressed] = await Promise.all([listInIncidents(store, tenant), listSuppressed(store, tenant)]);
+  const firing = [...open.alerts, ...suppressed.alerts];
+  const matching = firing.filter((candidate) => matchesSelector(selection.match, candidate));
+  const { silenced = [], excepted = [] } = Object.groupBy(matching, (candidate) =>
+    isSelected(selection, candidate) ? 'silenced' : 'excepted',
+  );
+  return {
+    firing: firing.length,
+    isComplete: open.isComplete && suppressed.isComplete,
+    silenced: summarize(silenced),
+    excepted: summarize(excepted),
+  };
+}
+
+const summarize = (candidates: readonly Candidate[]): SilencePreview['silenced'] => ({
+  count: candidates.length,
+  items: candidates
+    .slice(0, maxListed)
+    .map(({ alert: { title, severity, namespace, resource }, cluster, incident }) => ({
+      title,
+      severity,
+      cluster,
+      namespace,
+      resource: resource?.name,
+      incident,
+    })),
+});
+
+async function listInIncidents(store: Store, tenant: string) {
+  const { items } = await listIncidents(store, tenant, { sort: 'urgent', limit: maxIncidents + 1 });
+  const open = items.filter(({ status }) => !hasEnded(status));
+  const listAlerts = async ({ id: incident, webhook }: Incident) =>
+    (await loadItems(store, schemas.alert, incidentPartition(tenant, incident), prefixes.alert))
+      .filter(({ value }) => value.resolvedAt === undefined)
+      .map(
+        ({ value: { alert } }): Candidate => ({
+          alert,
+          webhook,
+          cluster: alert.cluster ?? alert.unknownCluster,
+          incident,
+        }),
+      );
+  return {
+    alerts: (await pMap(open, listAlerts, { concurrency: 16 })).flat(),
+    isComplete: open.length <= maxIncidents,
+  };
+}
+
+async function listSuppressed(store: Store, tenant: string) {
+  const alerts: Candidate[] = [];
+  let count = 0;
+  for await (const { value } of iterateList(store, schemas.suppressedAlert, {
+    list: indexes.suppressedAlerts(tenant),
+  })) {
+    if (++count > maxSuppressed) break;
+    if (value.alert.status === 'firing')
+      alerts.push({ alert: value.alert, webhook: value.webhook, cluster: value.cluster });
+  }
+  return { alerts, isComplete: count <= maxSuppressed };
+}
