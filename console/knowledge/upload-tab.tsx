@@ -92,7 +92,8 @@ function UploadForm({ onJob }: { onJob(id: string): void }): ReactNode {
         <SpaceBetween size="xs" alignItems="center">
           <Box variant="strong">Drop files here</Box>
           <Box color="text-body-secondary" textAlign="center">
-            Markdown, HTML, text, logs, Slack exports, and ServiceNow or Jira CSV. Zip and gzip files are unpacked.
+            Markdown, HTML, Word, PDF, text, logs, Slack exports, and ServiceNow or Jira CSV. Zip and gzip files are
+            unpacked.
           </Box>
           <FileInput multiple value={[]} onChange={add}>
             Choose files

@@ -56,7 +56,7 @@ export function toDisplayText(text: string, maxLength = maxDisplayLength): Displ
  * then change its commands.
  */
 export function getPassageFormat({ path, source }: { path: string; source: string }, text: string) {
-  const isPage = source !== 'mendgate' && /\.(mdx?|markdown|html?)$/i.test(path);
+  const isPage = source !== 'mendgate' && /\.(mdx?|markdown|x?html?|mht(ml)?|docx?|pdf)$/i.test(path);
   const fences = text.match(/^[ \t>]*(```|~~~)/gm)?.length ?? 0;
   return isPage && fences % 2 === 0 ? 'markdown' : 'plain';
 }

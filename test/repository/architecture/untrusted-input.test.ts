@@ -44,7 +44,7 @@ test.each([
   },
   {
     use: 'a parser task to read HTML, XML, Markdown or CSV',
-    raw: /'(htmlparser2|marked|csv-parse[^']*|[^']*xml[^'/ ]*)'(?<=(from |import\()'[^']*')/,
+    raw: /'(htmlparser2|marked|mammoth|postal-mime|postcss|unpdf[^']*|csv-parse[^']*|[^']*xml[^'/ ]*)'(?<=(from |import\()'[^']*')/,
     // The first reads one page that was already indexed. The second applies two rules without recursion to a short text.
     boundary: ['src/core/drafting/blocks.ts', 'src/core/llm/markdown-code.ts'],
   },

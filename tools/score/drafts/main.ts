@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { Command } from 'commander';
 import { stringify } from 'yaml';
 import { buildFromPage } from '../../../src/core/drafting/build.ts';
-import { parseMarkdown } from '../../../src/core/knowledge/formats/pages.ts';
+import { convertMarkdown } from '../../../src/core/knowledge/formats/pages/markdown.ts';
+import { readPage } from '../../../src/core/knowledge/formats/pages/page.ts';
 import { parseRunbook } from '../../../src/core/planning/runbooks/parse.ts';
 import { loadCommandGuard } from '../../../src/core/policy/command-guard/guard.ts';
 
@@ -20,7 +21,11 @@ const alert = { labels, namespace: labels.namespace ?? null };
 const settings = JSON.parse(readFileSync('layers/default-config/guard.json', 'utf8'));
 const totals = { pages: 0, drafts: 0, checks: 0, leftOut: 0, invalid: 0 };
 for (const path of globSync('**/*.md', { cwd: directory }).sort()) {
-  const { sections, kind: _kind, ...fields } = parseMarkdown(path, readFileSync(join(directory, path), 'utf8'));
+  const {
+    sections,
+    kind: _kind,
+    ...fields
+  } = readPage(path, convertMarkdown(readFileSync(join(directory, path), 'utf8')));
   const document = { ...fields, id: path };
   const chunks = sections
     .filter(({ text }) => text.trim() !== '')

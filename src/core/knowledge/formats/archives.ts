@@ -79,7 +79,7 @@ function joinPieces(pieces: Uint8Array[]): Uint8Array {
 /**
  * Lists the files of a zip archive by name, without hidden files. Nothing is written to disk.
  *
- * @throws If the archive is corrupt, too large or an office document.
+ * @throws If the archive is corrupt or too large.
  */
 export async function listZipEntries(bytes: Bytes, expansion: Expansion): Promise<ArchiveEntry[]> {
   const content = joinPieces(await readAll(bytes, maxZipSize));
@@ -87,8 +87,6 @@ export async function listZipEntries(bytes: Bytes, expansion: Expansion): Promis
   const entries: ArchiveEntry[] = [];
   for await (const entry of reader.getEntriesGenerator()) {
     const name = entry.filename.replaceAll('\\', '/');
-    if (name === '[Content_Types].xml' || name === 'mimetype')
-      throw invalidFile('The file is a binary office document', 'Export it as HTML or CSV.');
     if (entry.directory || /(^|\/)(\.[^./]|__MACOSX\/)/.test(name)) continue;
     if (entries.length === maxEntries) throw invalidFile(`The archive has more than ${maxEntries} files`, 'Split it.');
     entries.push({ name, read: () => readEntry(entry, expansion) });

@@ -9,6 +9,9 @@ export interface Section {
   text: string;
 }
 
+/** The most characters in the title of a document or a section. */
+export const maxTitleLength = 200;
+
 /** A page, ticket, thread or log. `path` identifies it across exports, as in `tickets.csv#INC0010001`. */
 export interface ParsedDocument extends Omit<DocumentRef, 'id'> {
   kind: 'document';

@@ -1,15 +1,21 @@
+import { posix } from 'node:path';
 import type { FileFormat } from '../../../contracts/knowledge/format.ts';
 import { normalizeLine, sanitizeText } from '../../../text/text.ts';
 import { redactJson, redactText } from '../../platform/common/redaction.ts';
 import { type ArchiveEntry, type Expansion, gunzip, listZipEntries } from './archives.ts';
 import { type Bytes, decodeHead, decodeStream, mib, readAll, withHead } from './bytes.ts';
-import { invalidFile, type ParseResult, toParseError } from './document.ts';
+import { invalidFile, maxTitleLength, type ParseResult, toParseError } from './document.ts';
 import { hasLogLines, parseLog } from './logs.ts';
-import { parseHtml, parseMarkdown, parsePlainText } from './pages.ts';
+import { addStyleSheets, type HtmlPage } from './pages/html.ts';
+import { convertMarkdown } from './pages/markdown.ts';
+import { readPage, readPlainText } from './pages/page.ts';
+import { findRefusal, isAssetName, isImage, isMhtml, isPdf } from './signatures.ts';
 import { isSlackDayFile, isSlackIndexFile, parseSlackUsers, SlackChannel } from './slack.ts';
 import { hasTicketHeader, parseTickets } from './tickets.ts';
 
 const maxPageSize = 10 * mib;
+/** For formats that include their images. */
+const maxIllustratedSize = 50 * mib;
 const maxJsonSize = 50 * mib;
 const maxDocuments = 200_000;
 
@@ -17,6 +23,12 @@ const maxDocuments = 200_000;
 export interface SourceFile {
   path: string;
   format?: FileFormat | undefined;
+}
+
+/** An upload or a file in it. */
+interface ContentFile extends SourceFile {
+  /** Set for a file of an archive. It reads another file of that archive, given a relative link. */
+  readLinked?: (link: string) => Promise<string>;
 }
 
 type Results = AsyncGenerator<ParseResult>;
@@ -27,7 +39,9 @@ const extensions: readonly [FileFormat, RegExp][] = [
   ['csv', /\.[ct]sv$/i],
   ['log', /\.(log|out|err|jsonl|ndjson)([.-][\d-]+)?$/i],
 ];
-const pageParsers = { markdown: parseMarkdown, html: parseHtml, text: parsePlainText };
+/** A whole page, a fragment of one, or Confluence's storage format. */
+const htmlStart =
+  /^\s*(<(\?xml|!--)[^>]*>\s*)*<(!doctype html|(html|head|body|meta|title|h[1-6]|p|div|table|[ou]l|ac:[\w-]+)[\s>])/i;
 
 function detectFormat(path: string, start: string): FileFormat {
   const name = path.replace(/\.gz$/i, '');
@@ -35,19 +49,45 @@ function detectFormat(path: string, start: string): FileFormat {
   if (format !== undefined) return format;
   if (/^\{.*\}\r?\n\{/.test(start)) return 'log';
   if (/\.json$/i.test(name)) return 'slack';
-  if (/^\s*<(!doctype html|html)/i.test(start)) return 'html';
+  if (htmlStart.test(start)) return 'html';
   if (hasTicketHeader(start)) return 'csv';
   if (hasLogLines(start)) return 'log';
   return /^(---\r?\n|# )/.test(start) && !/\.(?!txt$)\w+$/.test(name) ? 'markdown' : 'text';
 }
 
-async function* parseText({ path, format: requested }: SourceFile, head: Buffer, bytes: Bytes): Results {
+/** Yields a page, and an error for each part of it that could not be read. */
+function* parsePage(path: string, page: HtmlPage): Generator<ParseResult> {
+  const document = readPage(path, page);
+  const { omissions = [] } = page;
+  if (document.sections.length > 0 || omissions.length === 0) yield document;
+  for (const message of omissions) yield { kind: 'error', path, message };
+}
+
+/** Parses a file that is not an archive. The libraries of the rarer formats are large, so they load on demand. */
+async function* parseUnpacked(file: ContentFile, head: Buffer, bytes: Bytes): Results {
+  if (isPdf(head) || isMhtml(head)) {
+    const content = Buffer.concat(await readAll(bytes, maxIllustratedSize));
+    const convert = isPdf(head)
+      ? (await import('./pages/pdf/convert.ts')).convertPdf
+      : (await import('./pages/mhtml.ts')).convertMhtml;
+    return yield* parsePage(file.path, await convert(content));
+  }
+  if (file.readLinked && isImage(head)) return;
+  const refusal = findRefusal(file.path, head);
+  if (refusal !== undefined) throw refusal;
+  yield* parseText(file, head, bytes);
+}
+
+async function* parseText({ path, format: requested, readLinked }: ContentFile, head: Buffer, bytes: Bytes): Results {
   const format = requested ?? detectFormat(path, decodeHead(head));
   const text = decodeStream(head, bytes);
   if (format === 'log') yield* parseLog(path, text);
   else if (format === 'csv') yield* parseTickets(path, text);
-  else if (format !== 'slack') yield pageParsers[format](path, (await readAll(text, maxPageSize)).join(''));
-  else if (!isSlackIndexFile(path)) {
+  else if (format !== 'slack') {
+    const page = (await readAll(text, maxPageSize)).join('');
+    if (format === 'text') yield readPlainText(path, page);
+    else yield* parsePage(path, format === 'html' ? await addStyleSheets(page, readLinked) : convertMarkdown(page));
+  } else if (!isSlackIndexFile(path)) {
     const channel = new SlackChannel();
     yield* channel.add(path, (await readAll(text, maxJsonSize)).join(''));
     yield* channel.listThreads(path);
@@ -79,25 +119,38 @@ async function* parseSlackExport(path: string, entries: readonly ArchiveEntry[])
   }
 }
 
-async function* parseZip(file: SourceFile, bytes: Bytes, expansion: Expansion): Results {
+async function* parseZip(file: ContentFile, bytes: Bytes, expansion: Expansion): Results {
   const entries = await listZipEntries(bytes, expansion);
+  if (entries.some(({ name }) => name === '[Content_Types].xml' || name === 'mimetype')) {
+    if (!entries.some(({ name }) => name.startsWith('word/document')))
+      throw invalidFile(
+        'The file is an office document other than .docx',
+        'Save it as .docx or PDF, or a table as CSV.',
+      );
+    const { convertWord } = await import('./pages/word.ts');
+    return yield* parsePage(file.path, await convertWord(entries));
+  }
+  if (file.readLinked) throw invalidFile('Archives within archives are not read', 'Extract it and add it separately.');
+  const styleSheets = new Map(entries.filter(({ name }) => name.endsWith('.css')).map((entry) => [entry.name, entry]));
   const mayBeSlack = (file.format ?? 'slack') === 'slack';
   if (mayBeSlack) yield* parseSlackExport(file.path, entries);
   for (const { name, read } of entries) {
-    // Wiki exports include their style sheets and scripts.
-    if ((mayBeSlack && isSlackDayFile(name)) || /\.(css|js)$/.test(name)) continue;
-    yield* parseContent({ ...file, path: `${file.path}/${name}` }, read(), expansion, true);
+    if ((mayBeSlack && isSlackDayFile(name)) || isAssetName(name)) continue;
+    const readLinked = async (link: string) => {
+      const entry = styleSheets.get(posix.join(posix.dirname(name), link.replace(/[?#].*/s, '')));
+      return entry === undefined ? '' : Buffer.concat(await readAll(entry.read(), maxPageSize)).toString();
+    };
+    yield* parseContent({ ...file, path: `${file.path}/${name}`, readLinked }, read(), expansion);
   }
 }
 
-async function* parseContent(file: SourceFile, bytes: Bytes, expansion: Expansion, isInZip = false): Results {
+async function* parseContent(file: ContentFile, bytes: Bytes, expansion: Expansion): Results {
   try {
     yield* withHead(bytes, (head, content) => {
       const magic = head.toString('hex', 0, 4);
       if (magic.startsWith('1f8b'))
-        return withHead(gunzip(content, expansion), (start, all) => parseText(file, start, all));
-      if (magic !== '504b0304' && !/\.zip$/i.test(file.path)) return parseText(file, head, content);
-      if (isInZip) throw invalidFile('Archives within archives are not read', 'Extract it and add it separately.');
+        return withHead(gunzip(content, expansion), (start, all) => parseUnpacked(file, start, all));
+      if (magic !== '504b0304' && !/\.zip$/i.test(file.path)) return parseUnpacked(file, head, content);
       return parseZip(file, content, expansion);
     });
   } catch (error) {
@@ -113,7 +166,7 @@ function cleanResult(result: ParseResult): ParseResult {
   const path = cleanLine(result.path, 1000);
   if (result.kind === 'error') return { kind: 'error', path, message: cleanLine(result.message, 400) };
   const sections = result.sections
-    .map(({ title, text }) => ({ title: cleanLine(title, 200), text: cleanText(text) }))
+    .map(({ title, text }) => ({ title: cleanLine(title, maxTitleLength), text: cleanText(text) }))
     .filter(({ text }) => text !== '');
   if (sections.length === 0) return noText(path);
   const metadata = Object.entries(redactJson(result.metadata))
@@ -123,7 +176,7 @@ function cleanResult(result: ParseResult): ParseResult {
   return {
     ...result,
     path,
-    title: cleanLine(result.title, 200),
+    title: cleanLine(result.title, maxTitleLength),
     source: cleanLine(result.source, 100),
     metadata: Object.fromEntries(metadata),
     sections,

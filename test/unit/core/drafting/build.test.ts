@@ -4,7 +4,8 @@ import guardSettings from '../../../../layers/default-config/guard.json' with { 
 import { buildFromPage, buildFromProposal } from '../../../../src/core/drafting/build.ts';
 import type { Instruction } from '../../../../src/core/drafting/llm.ts';
 import { selectLeftOut } from '../../../../src/core/drafting/steps.ts';
-import { parseHtml, parseMarkdown } from '../../../../src/core/knowledge/formats/pages.ts';
+import { convertMarkdown } from '../../../../src/core/knowledge/formats/pages/markdown.ts';
+import { readPage } from '../../../../src/core/knowledge/formats/pages/page.ts';
 import { renderShell } from '../../../../src/core/planning/runbooks/commands/shell.ts';
 import { resolveParameters } from '../../../../src/core/planning/runbooks/parameters.ts';
 import { requireValidRunbook } from '../../../../src/core/planning/runbooks/parse.ts';
@@ -18,7 +19,11 @@ const other = 'systemctl restart postgresql';
 const code = (command: string, language = 'sh') => `\n\`\`\`${language}\n${command}\n\`\`\`\n`;
 
 function toChunks(text: string, path = 'page.md') {
-  const { sections, kind: _kind, ...fields } = (path.endsWith('html') ? parseHtml : parseMarkdown)(path, text);
+  const {
+    sections,
+    kind: _kind,
+    ...fields
+  } = readPage(path, path.endsWith('html') ? { html: text } : convertMarkdown(text));
   return sections
     .filter((section) => section.text.trim() !== '')
     .map((section, position) => ({ ...section, id: `${position}`, document: { ...fields, id: path }, position }));

@@ -98,7 +98,7 @@ test('reads front matter and headings, and redacts', async () => {
 });
 
 test('indexes an alert name that is only in the front matter', async () => {
-  expect((await parse('a.md', '---\nalerts: [DiskFull]\n---\nExpand it.')).texts).toEqual(['DiskFull\nExpand it.']);
+  expect((await parse('a.md', '---\nalerts: [DiskFull]\n---\nExpand it.')).texts).toEqual(['DiskFull\n\nExpand it.']);
 });
 
 test('strips markup, scripts and hidden text from HTML', async () => {
@@ -115,7 +115,7 @@ test.each([
   ['bomb.log', 'zip bomb', bomb],
   ['bomb.log.gz', 'zip bomb', gzipSync(bomb)],
   ['cut.gz', 'cannot be read', gzipSync('some text').subarray(0, 14)],
-  ['inner.zip', 'within archives', zipSync({})],
+  ['inner.zip', 'within archives', zipSync({ 'a.txt': Buffer.from('a') })],
 ])('reports %s in an archive and keeps the rest', async (name, reason, bytes) => {
   const result = await parse('x.zip', zipSync({ [name]: bytes, 'z.txt': Buffer.from('kept') }));
   expect(result).toMatchObject({ texts: ['kept'], errors: [expect.stringMatching(`^x.zip/${name}: .*${reason}`)] });
