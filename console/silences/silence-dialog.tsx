@@ -66,12 +66,12 @@ function listFields(alerts: readonly Alert[], edits: FormValues): Field[] {
       validate: (text) => findRefusal(() => parseExceptions(text)),
       below: !findRefusal(() => toSelection(selecting)) && <MatchedAlerts selection={toSelection(selecting)} />,
     },
+    { name: 'comment', label: 'Comment', required: true },
     { ...timeField('startsAt', 'Start', edits.timeZone), description: 'Leave it empty to start now.' },
     { ...timeField('endsAt', 'End', edits.timeZone), description: 'Leave it empty to give a duration.' },
     ...(edits.endsAt ? [] : [duration]),
     weeklyField(),
     timeZoneField(),
-    { name: 'comment', label: 'Comment', required: true },
   ];
 }
 
@@ -124,7 +124,7 @@ function MatchedAlerts({ selection }: { selection: Selection }): ReactNode {
           describePreview(preview).map(({ text, alerts }) => (
             <div key={text}>
               <strong>{text}</strong>
-              {[...new Set(alerts)].map((alert) => (
+              {alerts.map((alert) => (
                 <div key={alert}>
                   <InlineText text={alert} />
                 </div>

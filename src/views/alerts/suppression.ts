@@ -26,5 +26,8 @@ function listAlerts({ count, items }: SilencePreview['silenced']): string[] {
     const location = [cluster, namespace, resource].filter(Boolean).join('/');
     return `${title} (${[severity, location].filter(Boolean).join(', ')})`;
   });
-  return count > items.length ? [...lines, `and ${count - items.length} more`] : lines;
+  const counted = [...Map.groupBy(lines, (line) => line)].map(([line, { length }]) =>
+    length > 1 ? `${length} × ${line}` : line,
+  );
+  return count > items.length ? [...counted, `and ${count - items.length} more`] : counted;
 }

@@ -75,14 +75,14 @@ test('a silence does what its form and its preview say', async () => {
   await page.getByRole('button', { name: 'Create silence' }).click();
   const dialog = page.getByRole('dialog');
   const fill = (label: string, text: string) => dialog.getByLabel(label, { exact: true }).fill(text);
-  const see = (text: string | RegExp) => page.getByText(text).first().waitFor();
+  const see = (text: string) => page.getByText(text).first().waitFor();
 
   await fill('Matchers', 'namespace=shop,web');
   await see('otherwise namespace=~"shop|web"');
   await fill('Matchers', 'namespace=shop title=Kube*');
-  await see(/It silences 1 of \d+ firing alert/);
+  await see('It silences 2 of 2 firing alerts.');
   await fill('Except', 'severity=critical, team=db\nworkload=cart');
-  await see('Its exceptions let 1 through.');
+  await see('Its exceptions let 2 through.');
 
   // That day is a Monday.
   await fill('Start', '2099-01-05T14:00');
