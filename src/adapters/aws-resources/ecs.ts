@@ -72,6 +72,7 @@ export async function describeService({ config, optional, settingsRead }: Sessio
       isDaemon: service.schedulingStrategy === 'DAEMON',
       controller: service.deploymentController?.type ?? 'ECS',
       hasTargetTracking,
+      gracePeriodSeconds: service.healthCheckGracePeriodSeconds ?? 0,
       deregistered: earlier && isDeregistered(earlier) ? toRevisionName(release?.arn) : undefined,
       copyOf,
       temporaryVolumes: definition && omitEmpty(listTemporaryVolumes(definition)),
@@ -155,6 +156,8 @@ function describeStop(task: Task, definition: TaskDefinition | undefined): Stopp
   const isAboutContainer = named.length > 0 || containerError.test(stoppedReason);
   const hasRun = stopCode !== 'TaskFailedToStart' || exitCodes.length > 0;
   return {
+    id: task.taskArn?.split('/').at(-1),
+    startedAt: task.startedAt?.toISOString(),
     definition: toRevisionName(task.taskDefinitionArn),
     stage: hasRun ? 'running' : isAboutContainer ? 'creation' : 'provisioning',
     containers: [...new Set(named.flatMap(({ name }) => name ?? []))],

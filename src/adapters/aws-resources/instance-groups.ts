@@ -45,6 +45,7 @@ export async function describeAutoScalingGroup({ config, optional }: Session, { 
       maxSize: group.MaxSize,
       launchTemplate: template ? `${template.LaunchTemplateName}:${template.Version}` : group.LaunchConfigurationName,
     },
+    properties: { healthCheckType: group.HealthCheckType, healthCheckGracePeriod: group.HealthCheckGracePeriod },
     events: history?.Activities?.flatMap((item) =>
       toEvents(item.StartTime, `${item.StatusCode}: ${item.StatusMessage ?? item.Description}`),
     ),

@@ -1,4 +1,5 @@
 import {
+  DescribeInstanceCreditSpecificationsCommand,
   DescribeInstanceStatusCommand,
   DescribeInstancesCommand,
   EC2Client,
@@ -17,6 +18,12 @@ export async function describeInstance({ config, optional, toArn }: Session, { n
     'status checks',
     client.send(new DescribeInstanceStatusCommand({ InstanceIds: [name], IncludeAllInstances: true })),
   );
+  const credits = /^t\d/.test(instance.InstanceType ?? '')
+    ? await optional(
+        'credit option',
+        client.send(new DescribeInstanceCreditSpecificationsCommand({ InstanceIds: [name] })),
+      )
+    : undefined;
   const { SystemStatus, InstanceStatus, AttachedEbsStatus, Events } = response?.InstanceStatuses?.[0] ?? {};
   const checks = Object.entries({ system: SystemStatus, instance: InstanceStatus, EBS: AttachedEbsStatus });
   const group = instance.Tags?.find(({ Key }) => Key === 'aws:autoscaling:groupName')?.Value;
@@ -27,6 +34,8 @@ export async function describeInstance({ config, optional, toArn }: Session, { n
       status: instance.State?.Name,
       statusReason: instance.StateReason?.Code || undefined,
       vpc: instance.VpcId,
+      instanceType: instance.InstanceType,
+      cpuCredits: credits?.InstanceCreditSpecifications?.[0]?.CpuCredits,
       failedChecks: response && checks.filter(([, check]) => check?.Status === 'impaired').map(([type]) => type),
     },
     events: Events?.flatMap(({ NotBefore, Code, Description }) => toEvents(NotBefore, `${Code}: ${Description}`)),

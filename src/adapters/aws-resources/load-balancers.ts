@@ -63,9 +63,16 @@ export async function describeTargetGroup({ config, optional, toArn }: Session, 
       vpc: group.VpcId,
       // The address of a draining target may already belong to another pod.
       members: TargetHealthDescriptions.filter(({ TargetHealth }) => TargetHealth?.State !== 'draining')
+        .sort((a, b) => Number(a.TargetHealth?.State === 'healthy') - Number(b.TargetHealth?.State === 'healthy'))
         .flatMap(({ Target }) => (Target ? { id: Target.Id, port: Target.Port } : []))
         .slice(0, maxMembers),
       createdFor: readControllerTags(tagged?.TagDescriptions?.[0]?.Tags ?? []),
+    },
+    properties: {
+      healthCheckIntervalSeconds: group.HealthCheckIntervalSeconds,
+      healthCheckTimeoutSeconds: group.HealthCheckTimeoutSeconds,
+      unhealthyThresholdCount: group.UnhealthyThresholdCount,
+      expectedCodes: group.Matcher?.HttpCode ?? group.Matcher?.GrpcCode,
     },
   };
 }

@@ -9,6 +9,9 @@ import { AwsRef, AwsState } from './resources.ts';
 
 /** How a task of an ECS service has failed. */
 export const StoppedTask = z.object({
+  /** The end of its ARN, and of the names of its log streams. */
+  id: z.string().optional(),
+  startedAt: Instant.optional(),
   /** Its task definition, as `FAMILY:REVISION`. */
   definition: z.string().optional(),
   /** Whether it failed before any container was begun, as one was pulled or created, or after its code had run. */
@@ -206,6 +209,8 @@ export const AwsResourceEvidence = z.object({
   logs: z.array(AwsEvent),
   /** The lines that the filter of an alarm's metric has counted. They need not be errors. */
   countedLogs: z.array(AwsEvent).optional(),
+  /** The last lines of the task that failed last, at any level. */
+  lastLines: z.array(AwsEvent).optional(),
   /** The errors of a period well before the alert. Read only if there are errors now. */
   usualLogs: z.array(AwsEvent).optional(),
   /** Set if only some of the lines since the start of the failure were read. */

@@ -103,7 +103,7 @@ export const AwsState = z.discriminatedUnion('kind', [
     /** The number of targets in each state, by the reason that Elastic Load Balancing gives. */
     targets: z.array(z.object({ state: z.string(), reason: z.string(), count: z.int() })),
     vpc: z.string().optional(),
-    /** Some of the targets. An ID is an IP address or an instance ID. */
+    /** Some of the targets, the unhealthy ones first. An ID is an IP address, an instance ID or an ARN. */
     members: z.array(z.object({ id: z.string(), port: z.int().optional() })).optional(),
     /** The Kubernetes cluster that a controller created it for. `ingressBackend` is `NAMESPACE/INGRESS-SERVICE`. */
     createdFor: z
@@ -118,6 +118,8 @@ export const AwsState = z.discriminatedUnion('kind', [
     isDaemon: z.boolean(),
     controller: z.string(),
     hasTargetTracking: z.boolean().optional(),
+    /** For how long ECS ignores the health checks of a new task. */
+    gracePeriodSeconds: z.int().optional(),
     /** The task definition that it last ran, if that is deregistered. */
     deregistered: z.string().optional(),
     /** The deregistered task definition of which the present one is Mendgate's exact copy. */
@@ -154,6 +156,9 @@ export const AwsState = z.discriminatedUnion('kind', [
     /** The code of the last change of status, such as `Server.SpotInstanceTermination`. */
     statusReason: z.string().optional(),
     vpc: z.string().optional(),
+    instanceType: z.string().optional(),
+    /** For a burstable type: `standard`, or `unlimited` if it can exceed its baseline without credits. */
+    cpuCredits: z.string().optional(),
     /** The status checks that fail: `system`, `instance` or `EBS`. */
     failedChecks: z.array(z.string()).optional(),
   }),

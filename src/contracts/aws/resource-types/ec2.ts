@@ -19,7 +19,7 @@ export const instance: AwsResourceType = {
     [/^NetworkOut$/, 'bytes'],
     [/Credit/, 'credits'],
   ],
-  reads: ['ec2:DescribeInstances', 'ec2:DescribeInstanceStatus'],
+  reads: ['ec2:DescribeInstanceCreditSpecifications', 'ec2:DescribeInstances', 'ec2:DescribeInstanceStatus'],
   inspect: { command: 'ec2 describe-instance-status --include-all-instances --instance-ids' },
 };
 

@@ -6,7 +6,7 @@ import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { maskSettings } from '../../evidence/aws/settings.ts';
 import { findFailedLastRun, findPastFailure, isSymptom, listMovedSignals } from '../../evidence/aws/signals.ts';
 import { type Call, createCallFinder, isAtHost } from './calls.ts';
-import { readProblems } from './logs.ts';
+import { readLastLines, readProblems } from './logs.ts';
 import { collectMetricSource, discoverMetrics, readSignals } from './metrics.ts';
 import { attempt, type Reading, reportOmitted, sanitize, sanitizeEvents } from './reads.ts';
 
@@ -17,8 +17,10 @@ const maxDepth = { plan: 2, investigation: 4 };
 
 /** One collection of evidence, in progress. */
 export interface Collection extends Reading {
-  /** Given for an investigation, which also reads logs, other metrics and what the resources call. Plans depend on none of those. */
+  /** Given for an investigation, which also reads logs, other metrics and what the resources call. */
   alerts?: readonly Alert[];
+  /** Set for a plan that must know what the resources call. */
+  withCalls?: boolean;
   /** The key of the pseudonyms in settings. */
   redactionKey?: string | undefined;
   /** The resources that were requested, including those over the limit. */
@@ -80,18 +82,20 @@ export async function collectResource(
     return { resource: await collectMetricSource(collection, ref, [metric], 'related'), calls: [] };
   const description = await describe(collection, call);
   if (description === undefined) return undefined;
-  const { state, events, related, settings, properties, revisions, logSources } = description;
+  const { state, related, settings, properties, revisions, logSources } = description;
+  const events = sanitizeEvents(description.events);
   const measured = { ref, state, settings, metrics: await readSignals(collection, { ref, state }) };
   const signals = [measured, ...evidence.resources].map((item) => listMovedSignals({ ...item, evidence, at }));
   const isSubject = formatAwsRef(ref) === formatAwsRef(evidence.subject);
   const past = findPastFailure(signals[0] ?? []) ?? (isSubject ? findFailedLastRun({ ...measured, at }) : undefined);
   const [onset] = [...signals.flat().filter(isSymptom), ...(past ? [past] : [])].map(({ since }) => since).sort();
   const own = collection.alertMetrics?.get(formatAwsRef(ref));
-  const [metrics, logs] = await Promise.all([
+  const [metrics, logs, lastLines] = await Promise.all([
     alerts ? discoverMetrics(collection, measured, own ?? [], own ? 'alerting' : 'related') : measured.metrics,
     alerts ? readProblems(collection, { ref, logSources }, onset, past?.endedAt) : { logs: [] },
+    alerts && readLastLines(collection, { events, logSources }),
   ]);
-  const calls = alerts ? await findCalls(description, logs.logs) : [];
+  const calls = alerts || collection.withCalls ? await findCalls(description, logs.logs) : [];
   const resource: AwsResourceEvidence = {
     ref,
     state,
@@ -105,9 +109,10 @@ export async function collectResource(
     })),
     logSources,
     metrics,
-    events: sanitizeEvents(events),
+    events,
     changes: [],
     ...logs,
+    ...lastLines,
   };
   return { resource, calls };
 }

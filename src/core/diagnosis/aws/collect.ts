@@ -1,7 +1,7 @@
 import type { Alert } from '../../../contracts/alerts/alert.ts';
 import type { AwsEvidence, AwsResourceEvidence } from '../../../contracts/aws/evidence.ts';
 import { logGroup, metricSource } from '../../../contracts/aws/resource-types/cloudwatch.ts';
-import { type AwsRef, awsKinds } from '../../../contracts/aws/resources.ts';
+import type { AwsRef } from '../../../contracts/aws/resources.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
@@ -16,7 +16,7 @@ import type { Match } from './locate/search.ts';
 import { readCountedLines } from './logs.ts';
 import { collectMetricSource } from './metrics.ts';
 import { attempt, type Reading } from './reads.ts';
-import { listSuspectGroups } from './target-groups.ts';
+import { collectBackends } from './targets.ts';
 
 /** What to collect evidence about. */
 export interface AwsCollectOptions {
@@ -26,6 +26,8 @@ export interface AwsCollectOptions {
   session: string;
   /** Given for an investigation, which looks the resource up and also reads their alarms, logs and CloudTrail. Plans depend on none of those. */
   alerts?: readonly Alert[];
+  /** Set for a plan that must know what the resources call. */
+  withCalls?: boolean;
   /** Other resources of the same account and Region to read. */
   others?: readonly AwsRef[];
 }
@@ -46,7 +48,7 @@ export async function collectAwsState(aws: Aws, options: AwsCollectOptions): Pro
       alertMetrics: new Map([...groupByLabel(matches)].map(([label, group]) => [label, listMetrics(group)])),
     };
     await collectMatches(collection, matches);
-    await collectResources(collection, await findBackends(collection));
+    await collectBackends(collection);
     const roots = options.alerts ? matches.map(({ ref }) => ref) : [];
     await collectResources(collection, await findAwsClients(collection, roots));
   }
@@ -113,18 +115,4 @@ export async function addAlertEvidence(reading: Reading, matches: readonly Match
     const logSources = [...resource.logSources, ...sources];
     Object.assign(resource, { logSources }, await readCountedLines(reading, sources));
   }
-}
-
-/** Finds the ECS services behind the suspect target groups. The search is costly. */
-async function findBackends({ account, evidence, at }: Collection): Promise<AwsRef[]> {
-  if (evidence.subject.kind === awsKinds.service) return [];
-  const groups = listSuspectGroups(evidence, at).filter(({ state }) => state.createdFor === undefined);
-  if (groups.length === 0) return [];
-  const source = 'services behind the load balancer';
-  const { workloads = [], isPartial } =
-    (await attempt(evidence, source, account.listWorkloads(awsKinds.service))) ?? {};
-  const services = workloads.filter(({ targetGroups }) => groups.some(({ state }) => targetGroups.includes(state.arn)));
-  if (services.length === 0 && isPartial)
-    evidence.gaps.push({ source, reason: 'there are too many ECS services to search. Add an alarm on the service' });
-  return services.map(({ ref }) => ref);
 }

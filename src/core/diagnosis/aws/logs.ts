@@ -31,6 +31,7 @@ const errorTerms = [
   'still waiting',
 ];
 const maxSources = 3;
+const maxLastLines = 20;
 const latestSeconds = 120;
 /** The errors of a period of this length before the failure are usual. */
 const usualSeconds = 1800;
@@ -113,6 +114,22 @@ export async function readProblems(
     ...(results.some((result) => result?.isPartial || (result && began < from)) && { isLogPartial: true }),
     ...(results.some((result) => result?.isPartial) && { isLogCut: true }),
   };
+}
+
+/** Reads the last lines of the task that ran and failed last. Many programs state the reason without the word "error". */
+export async function readLastLines(
+  { account, evidence, at }: Reading,
+  { events, logSources }: Pick<AwsResourceEvidence, 'events' | 'logSources'>,
+): Promise<Pick<AwsResourceEvidence, 'lastLines'>> {
+  const stop = events.find(({ task }) => task?.stage === 'running');
+  if (stop?.task === undefined || stop.at < getRange('logs', at).from) return {};
+  const { id = '', startedAt: from = getRange('logs', stop.at).from } = stop.task;
+  const reads = logSources.slice(0, maxSources).map((source) => {
+    const stream = { ...source, streamPrefix: source.streamPrefix && source.streamPrefix + id };
+    const read = account.searchLogs(stream, [], { from, to: stop.at }, { newest: maxLastLines });
+    return attempt(evidence, formatLogSource(source), read);
+  });
+  return { lastLines: sanitizeEvents((await Promise.all(reads)).flatMap((result) => result?.events ?? [])) };
 }
 
 /** Reads the lines that filters select. For a group of Container Insights, it also finds the workload that wrote most of them. */

@@ -6,6 +6,7 @@ import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { formatResource } from '../../../views/common/resource.ts';
 import { canBeIn, findNamedCluster } from '../../alerts/clusters.ts';
+import { listReached } from '../../evidence/aws/view.ts';
 import { listConnectedClusters } from '../../platform/access/tenancy/clusters.ts';
 import { isVisibleToProject } from '../../platform/access/tenancy/projects.ts';
 import type { AwsReader } from '../../platform/ports/aws.ts';
@@ -116,6 +117,7 @@ async function findGroupEntries(
     const source = formatAwsRef(group.resource);
     const found = await findBackends(searches, group, gaps);
     const [only, other] = found;
+    if (only === undefined && isServedInAws(aws, group)) continue;
     if (only === undefined || other !== undefined) gaps.push({ source, reason: explainNoBackend(group, found) });
     else {
       const { cluster, object, proof } = only;
@@ -127,6 +129,13 @@ async function findGroupEntries(
     }
   }
   return entries;
+}
+
+/** Whether the targets of a group were read. Those that are the nodes of a cluster only pass requests on to its pods. */
+function isServedInAws(aws: AwsEvidence, { resource }: TargetGroup): boolean {
+  const reached = listReached(aws, resource);
+  const kinds = aws.resources.filter(({ ref }) => reached.has(formatAwsRef(ref))).map(({ ref }) => ref.kind);
+  return kinds.length > 1 && !kinds.includes(awsKinds.nodeGroup);
 }
 
 async function findClientEntries(

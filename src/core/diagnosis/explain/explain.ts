@@ -37,6 +37,7 @@ import { quoteObservation, rankObservations } from '../observations.ts';
 import { createUrgencyRating } from '../rank/urgency.ts';
 import type { Alerting } from '../symptoms.ts';
 import { adviseOnSecurityGroup } from './aws-access.ts';
+import { explainOutdatedPassword } from './aws-login.ts';
 import { explainByContention, explainByNewClient } from './blocking-client.ts';
 import {
   type Explanation,
@@ -77,6 +78,7 @@ const forWorkloads = (explain: (failure: WorkloadFailure) => Explanations) => (f
 /** The first that applies and is not refuted is taken: what sets some pods apart, then what an error or a database states, then what started or rose at the onset, then what stopped. */
 const explainers: readonly ((failure: RunningFailure) => Explanations)[] = [
   forWorkloads(explainRefusedLogin),
+  explainOutdatedPassword,
   forWorkloads(explainByBadReplicas),
   forWorkloads(explainByIsolatedPod),
   explainByFailingDependency,

@@ -1,3 +1,4 @@
+import { canBorrow, findBurstReserve } from '../../evidence/aws/burst.ts';
 import { minSurgeFactor } from '../../evidence/aws/signals.ts';
 import { formatMetricValue } from '../../evidence/aws/units.ts';
 import { getField } from '../../evidence/changes/revert.ts';
@@ -30,7 +31,8 @@ export const explainBySaturation: Explainer<Component> = (failure) => {
   );
   // A reserve that began to drain before the failure is no effect of it.
   const drained = signals.find(
-    ({ role, isExhausted, since, until }) => isExhausted && role === 'capacity' && until && since < onset.earliest,
+    ({ name, role, isExhausted, since, until }) =>
+      isExhausted && role === 'capacity' && until && since < onset.earliest && !canBorrow(source.view, name),
   );
   const limit = (source.results.length === 0 && drained) || full;
   if (limit === undefined) return undefined;
@@ -40,6 +42,7 @@ export const explainBySaturation: Explainer<Component> = (failure) => {
   );
   const clients =
     relays.filter((relay) => isAwsComponent(relay) && runsCode(relay.view)).at(-1)?.resource.name ?? 'its clients';
+  const reserve = limit === drained ? findBurstReserve(source.view, limit.name) : undefined;
   const advice = demand
     ? `Limit the connections or the concurrency of ${clients}, or give ${resource.name} more capacity. A longer timeout would add to the load`
     : `Find the queries or jobs that load ${resource.name}, and stop or tune them, or give it more capacity`;
@@ -47,14 +50,14 @@ export const explainBySaturation: Explainer<Component> = (failure) => {
   return {
     cause: overloaded,
     object: resource,
-    title: `${resource.name} ${limit === drained ? `is running out of ${limit.name}` : `is saturated${reason}`}`,
-    confidence: 'possible',
+    title: `${resource.name} ${reserve?.summary ?? (limit === drained ? `is running out of ${limit.name}` : `is saturated${reason}`)}`,
+    confidence: reserve ? 'likely' : 'possible',
     evidence: [
       ...(error ? quoteFailure({ ...failure, error }, source) : []),
       ...quoteObservations(source, ({ type }) => type === 'signal').slice(0, maxSignals),
     ],
     facts: { demandFactor: Math.ceil(demand?.factor ?? 1) },
-    recommendations: [{ id: 'escalate', message: advice }],
+    recommendations: [{ id: 'escalate', message: reserve?.advice ?? advice }],
   };
 };
 

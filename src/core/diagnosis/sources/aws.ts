@@ -19,16 +19,16 @@ import type { RuleResult } from '../graph/component.ts';
 /** Returns the result of the first rule that applies to a resource and that can explain its alert. */
 export function detectAwsCause(view: AwsView, onset: Onset): RuleResult | undefined {
   const label = formatAwsRef(view.ref);
-  const logs = view.logs.map(formatEvent);
+  const logs = [...view.logs, ...(view.lastLines ?? [])].map(formatEvent);
   for (const rule of awsCauses) {
     const detection = rule.detect(view);
     if (detection === undefined || !explainsAlert(rule, view, onset)) continue;
-    const { confidence, evidence, note, pastSummary, facts, advice, outlastsCause } = detection;
+    const { confidence, evidence, note, summary = rule.summary, facts, advice, outlastsCause } = detection;
     const analysis: AnalysisResult = {
       analyzer: rule.id,
       version: awsCausesVersion,
       object: toAwsResource(view.evidence, view.ref),
-      cause: { id: rule.id, title: `${view.ref.name} ${pastSummary ?? rule.summary}` },
+      cause: { id: rule.id, title: `${view.ref.name} ${summary}` },
       confidence: confidences[confidence],
       evidence: evidence.map((message, index) => ({
         from: logs.includes(message) ? `logs of ${label}` : label,

@@ -24,8 +24,8 @@ export interface AwsDetection {
   evidence: string[];
   /** What Mendgate says about the first line of the evidence. */
   note?: string | undefined;
-  /** Takes the place of the summary of the cause if the problem is over. */
-  pastSummary?: string | undefined;
+  /** Takes the place of the summary of the cause if the problem is over, or if AWS states its reason. */
+  summary?: string | undefined;
   /** What a user should do. */
   advice: string;
   /** Set if the failure that brought it about has ended, so that only its own fix removes it. */

@@ -20,6 +20,8 @@ import type { FixContext } from '../fix.ts';
 import { type AwsCause, canExhaust, defineAwsCause, editsSetting, saturationPercent } from './define.ts';
 import { countTargets } from './load-balancers.ts';
 import { restoreSize, sizeForCpu } from './sizing.ts';
+import { findStatedReason } from './stated-reasons.ts';
+import { describeGracePeriod, findLastStop, findLastWords, findStartupProgress } from './stopped-tasks.ts';
 
 type Service = AwsView<AwsStateOf<'service'>>;
 
@@ -73,6 +75,21 @@ function describeSharedStop(view: Service): string | undefined {
 function findCheckResult(view: Service, stop: AwsEvent | undefined): AwsEvent | undefined {
   if (stop === undefined || !reportsFailedCheck(stop.message)) return undefined;
   return findRecent(view, 'events', schedulerEvent).find(({ message }) => reportsFailedCheck(message));
+}
+
+/** Quotes the last words of the task that failed last. Without an error, a task that failed its checks may have needed more time. */
+function describeLastStop(view: Service): { evidence: string[]; advice?: string } | undefined {
+  const stop = findLastStop(view);
+  if (stop === undefined) return undefined;
+  const { line, isError } = findLastWords(view) ?? {};
+  // The lines that the search for errors has found are observations already.
+  const quote = line && !view.logs.some(({ message }) => message === line.message) ? [formatEvent(line)] : [];
+  if (isError || !stop.isEarlyCheckFailure) return { evidence: quote };
+  return {
+    evidence: [`${describeGracePeriod(view, stop)}, which may be too short for a start`, ...quote],
+    advice:
+      'If the tasks are still starting when they are stopped, raise healthCheckGracePeriodSeconds. Otherwise, check the port and path of the health check',
+  };
 }
 
 /** Whether all tasks run, no deployment is in progress and no target is unhealthy. */
@@ -132,19 +149,40 @@ const defineEventRule = (
       const first = isSymptom ? undefined : events.find(({ at }) => isAtAlertStart(view.evidence, at));
       if (!isOngoing && first === undefined) return undefined;
       const best = isSymptom ? findCheckResult(view, events[0]) : first;
-      const quoted = [...new Set([best ?? [], events].flat())].slice(0, 2).map(formatEvent);
+      const quoted = [...new Set([best ?? [], events].flat())].slice(0, 2);
+      const stated = findStatedReason(quoted[0]?.message ?? '');
+      const lines = quoted.map(formatEvent);
       const evidence = isOngoing
-        ? quoted.toSpliced(1, 0, describeTasks(view))
-        : [...quoted, `${describeTasks(view)} now, but ECS reported this in the minutes in which the alert began`];
+        ? lines.toSpliced(1, 0, describeTasks(view))
+        : [...lines, `${describeTasks(view)} now, but ECS reported this in the minutes in which the alert began`];
+      // ECS says how a task failed, and only the task can say why.
+      const own = isSymptom ? describeLastStop(view) : undefined;
       return {
         confidence: isSymptom ? 'possible' : isOngoing ? 'confirmed' : 'likely',
-        evidence,
+        evidence: [...(own?.evidence ?? []), ...evidence],
         note: describeEarlierTasks(view),
-        pastSummary: isOngoing ? undefined : pastSummary,
-        advice: [advice, describeSharedStop(view) ?? []].flat().join('. '),
+        summary: isOngoing ? stated?.summary : pastSummary,
+        advice: [stated?.advice ?? own?.advice ?? advice, describeSharedStop(view) ?? []].flat().join('. '),
       };
     },
   });
+
+const stoppedWhileStarting = defineAwsCause('service', {
+  id: 'ecs.stopped-while-starting',
+  title: 'ECS stops tasks that are still starting',
+  summary: 'has tasks that are stopped while they start',
+  detect(view) {
+    const stop = findLastStop(view);
+    const progress = stop?.isEarlyCheckFailure && !isSteady(view) ? findStartupProgress(view, stop) : undefined;
+    if (stop === undefined || progress === undefined) return undefined;
+    return {
+      confidence: 'likely',
+      evidence: [formatEvent(progress), describeGracePeriod(view, stop), formatEvent(stop), describeTasks(view)],
+      note: ['the task was still starting', describeEarlierTasks(view) ?? []].flat().join('; '),
+      advice: `Raise healthCheckGracePeriodSeconds of the service from ${view.state.gracePeriodSeconds ?? 0} to more than a start takes, which is over ${stop.ranSeconds} s. Any release that starts as slowly would fail in the same way`,
+    };
+  },
+});
 
 const sizeService = (view: AwsView<AwsStateOf<'service'>>, context: FixContext) =>
   sizeForCpu(view, view.state.desired, context) ?? restoreSize(view, 'RunningTasks', view.state.desired);
@@ -276,7 +314,7 @@ export const ecsCauses = [
       isProducedBy: (field) => !editsSetting(field, 'image', 'env', 'secrets', 'command', 'entryPoint'),
     },
     /unable to place a task/,
-    'Add capacity to the cluster, or correct the requirement that the event names',
+    'Correct what the event gives as the reason',
   ),
   defineEventRule(
     {
@@ -289,6 +327,7 @@ export const ecsCauses = [
     /OutOfMemory/,
     'Raise the memory in the task definition',
   ),
+  stoppedWhileStarting,
   defineEventRule(
     {
       id: 'ecs.tasks-failing',

@@ -5,6 +5,7 @@ import { type AwsView, findRecent, formatEvent, isSustained, listRelated } from 
 import type { WithFacts } from '../cause.ts';
 import { type AwsDetection, defineAwsCause, saturationPercent } from './define.ts';
 import { restoreSize, sizeForCpu } from './sizing.ts';
+import { findStatedReason } from './stated-reasons.ts';
 
 type Group = AwsView<AwsStateOf<'autoScalingGroup'>>;
 
@@ -45,12 +46,13 @@ const launchFailing = defineAwsCause('autoScalingGroup', {
     const { inService, desired, isLaunchSuspended } = view.state;
     const [failure] = findRecent(view, 'events', /^(Failed|Cancelled)/);
     if (inService >= desired || (failure === undefined && !isLaunchSuspended)) return undefined;
+    const stated = failure && findStatedReason(failure.message);
     return {
       confidence: 'confirmed',
-      evidence: [describeSize(view), failure ? formatEvent(failure) : 'the Launch process is suspended'],
-      advice: failure
-        ? 'Correct the launch template, quota or instance types that the activity names'
-        : 'Resume the Launch process',
+      evidence: [failure ? formatEvent(failure) : 'the Launch process is suspended', describeSize(view)],
+      summary: stated?.summary,
+      advice:
+        stated?.advice ?? (failure ? 'Correct what the activity gives as the reason' : 'Resume the Launch process'),
     };
   },
 });

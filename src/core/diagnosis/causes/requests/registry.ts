@@ -46,7 +46,7 @@ export const credentialsOutdated = defineLocalizedCause({
   canComeFromRelease: () => true,
   facts: {
     dependency,
-    secret: z.string(),
+    secret: z.string().optional(),
     outdated: z.array(z.object({ kind: z.string(), namespace: z.string(), name: z.string() })),
   },
   recommendations: ['secret.rotate'],
@@ -54,12 +54,25 @@ export const credentialsOutdated = defineLocalizedCause({
     {
       action: 'workload.restart',
       derive: ({ facts }) =>
-        facts.outdated.map((target) => ({
-          target,
-          params: {},
-          source: 'estimate',
-          reason: `The pods read Secret ${facts.secret} before the failure began, and new ones read its present value. They lose what they hold in memory and in emptyDir volumes.`,
-        })),
+        facts.outdated
+          .filter(({ kind }) => kind !== awsKinds.service)
+          .map((target) => ({
+            target,
+            params: {},
+            source: 'estimate',
+            reason: `The pods read Secret ${facts.secret} before the failure began, and new ones read its present value. They lose what they hold in memory and in emptyDir volumes.`,
+          })),
+    },
+    {
+      action: 'ecs.redeploy',
+      derive: ({ facts }) =>
+        facts.outdated.some(({ kind }) => kind === awsKinds.service)
+          ? {
+              params: {},
+              source: 'state',
+              reason: `The tasks read the password of ${facts.dependency} before it changed. New ones read the present value of their secret.`,
+            }
+          : undefined,
     },
   ],
 });

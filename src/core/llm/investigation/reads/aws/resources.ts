@@ -161,6 +161,7 @@ function renderResource(
     ...section('Metrics:', series, 4200),
     ...logSection('Lines that the alarm counted:', countedLogs),
     ...logSection('Recent errors in its logs:', resource.logs),
+    ...logSection('Last lines of the task that failed last:', resource.lastLines ?? []),
   ];
   const resources = [toAwsResource(evidence, ref)];
   return { type: 'cluster', from: formatAwsRef(ref), text: parts.join('\n'), resources };

@@ -11,6 +11,7 @@ import {
   group,
   instance,
   lambda,
+  minutesAgo,
   nodeGroup,
   queue,
   service,
@@ -41,7 +42,9 @@ const account =
       },
       readMetrics: async (queries) => queries.map(findMetric),
       searchLogs: async (_, terms) => ({
-        events: subject.logs.filter(({ message }) => terms.some((term) => message.includes(term))),
+        events: subject.logs.filter(
+          ({ message }) => terms.length === 0 || terms.some((term) => message.includes(term)),
+        ),
         isPartial: false,
       }),
       readAlarm: async () => undefined,
@@ -165,6 +168,20 @@ export const awsExamples: Example[] = [
     evidence: stoppedTask(
       'Essential container in task exited; app: OutOfMemoryError: Container killed due to memory usage',
     ),
+  },
+  {
+    cause: 'ecs.stopped-while-starting',
+    evidence: account({
+      ...service({ running: 1, gracePeriodSeconds: 30 }),
+      events: [
+        {
+          at: minutesAgo(1),
+          message: 'Task stopped: Task failed ELB health checks',
+          task: { startedAt: minutesAgo(4), stage: 'running', containers: [], exitCodes: [143] },
+        },
+      ],
+      logs: [1, 2, 3].map((age) => ({ at: minutesAgo(age), message: `INFO loaded ${100 - 20 * age}% of the index` })),
+    }),
   },
   { cause: 'ecs.tasks-failing', evidence: stoppedTask('Essential container in task exited; app: exit code 1') },
   {
