@@ -2,7 +2,7 @@ import type { AwsEvidence } from '../../contracts/aws/evidence.ts';
 import { findSetting } from '../../contracts/aws/resource-types/registry.ts';
 import { AwsRef, awsKinds } from '../../contracts/aws/resources.ts';
 import { FieldDiff } from '../../contracts/changes/change.ts';
-import { listOtherParts } from '../../contracts/changes/revert.ts';
+import { isRevertAction, listOtherParts } from '../../contracts/changes/revert.ts';
 import { isAwsResource, type Resource } from '../../contracts/common/resource.ts';
 import { addSeconds, type Instant, parseInstant } from '../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
@@ -19,6 +19,9 @@ import { lookUpReferences } from './aws-references.ts';
 
 /** A migration runs when a release starts. A change may have been noticed a few minutes after that. */
 const migrationSeconds = { before: 300, after: 900 };
+
+/** Whether a call or a step can set a number of tasks or concurrent executions, for which their dependencies need room. */
+const mayAddClients = (values: object): boolean => /ecs\.scale|concurrency/i.test(JSON.stringify(values));
 
 /**
  * Reads the AWS resources that the findings' actions change, and what a release logged about migrations.
@@ -40,7 +43,8 @@ export async function fetchAwsPlanningState(
   const resource = targets[0] ?? subject;
   if (resource === undefined) return undefined;
   const others = targets.flatMap((target) => AwsRef.safeParse(target).data ?? []);
-  const { aws: evidence } = await collectAwsState(aws, { resource, others, at, session });
+  const withCalls = calls.some(({ call }) => !isRevertAction(call.id) && mayAddClients(call));
+  const { aws: evidence } = await collectAwsState(aws, { resource, others, at, session, withCalls });
   if (evidence === undefined) return undefined;
   const writes = calls.flatMap(({ call, target }) => {
     const { fields, stack, at } = call.params;
@@ -82,10 +86,17 @@ export async function fetchAwsStepState(
     .filter(({ object, fields }) => fields.some((field) => canRefer(object.kind, field)));
   // The task definition of a service shows whether it keeps data.
   const services = steps.map(({ ref }) => ref).filter(({ kind }) => kind === awsKinds.service);
-  const resources = [...writes.map(({ object }) => object), ...services];
+  const growing = reverses ? [] : steps.filter((step) => step.type === 'aws.change' && mayAddClients(step.change));
+  const resources = [...writes.map(({ object }) => object), ...services, ...growing.map(({ ref }) => ref)];
   if (resources[0] === undefined) return undefined;
   const others = resources.map((resource) => AwsRef.parse(resource));
-  const { aws: evidence } = await collectAwsState(aws, { resource: resources[0], others, at, session });
+  const { aws: evidence } = await collectAwsState(aws, {
+    resource: resources[0],
+    others,
+    at,
+    session,
+    withCalls: growing.length > 0,
+  });
   if (evidence !== undefined) await lookUpReferences(aws, evidence, writes, session);
   return evidence;
 }

@@ -10,13 +10,14 @@ import {
 } from '../../contracts/diagnosis/cluster-state.ts';
 import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
 import { isKnownKind, selectNamespace } from '../../contracts/kubernetes/any-kind.ts';
-import { AnyKind, type Kind } from '../../contracts/kubernetes/core.ts';
+import { AnyKind, type Kind, type KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { deleteActionId } from '../../contracts/remediation/sequence.ts';
 import { targetsCluster } from '../../contracts/remediation/step.ts';
 import { parseGapReason } from '../../views/diagnosis/gaps.ts';
 import { listRules } from '../actions/action.ts';
+import { listKnown } from '../actions/edit.ts';
 import { dependentKinds } from '../actions/objects/deletion.ts';
 import { listCallParts } from '../actions/registry.ts';
 import { findObject } from '../actions/safety/effect.ts';
@@ -26,10 +27,13 @@ import {
   listSafetyKinds,
   listSafetyLogs,
   mentionsReplicas,
+  mentionsResources,
 } from '../actions/safety/evidence.ts';
-import { listSaturationLogs } from '../actions/safety/rules/saturation.ts';
+import { findScaled, listSaturationLogs } from '../actions/safety/headroom/kubernetes.ts';
+import { readDatabases } from '../diagnosis/collect/databases.ts';
 import { toGapReason } from '../diagnosis/collect/run-queries.ts';
 import { longRunningKinds } from '../evidence/cluster/workloads/kinds.ts';
+import { isDatabaseOnPath } from '../evidence/databases/servers.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import { createClusterState, createEmptyState } from '../evidence/state/cluster-state.ts';
 import type { ClusterState, LogQuery } from '../evidence/types.ts';
@@ -46,12 +50,14 @@ type ListQuery = Extract<EvidenceQuery, { verb: 'list' }>;
 /**
  * Fetches the lists that the findings' actions are built from. Stored evidence cannot be used because it is redacted.
  *
+ * @param sources - Those that can read the databases of a workload.
  * @throws MendgateError if a read fails in a way that a retry could fix.
  */
 export function fetchPlanningState(
   cluster: Cluster,
   findings: readonly Pick<FindingRecord, 'analysis' | 'actions'>[],
   at: Instant,
+  sources = cluster.evidenceSources,
 ): Promise<ClusterState> {
   const subjects = findings.flatMap(({ analysis, actions }) =>
     actions
@@ -66,10 +72,11 @@ export function fetchPlanningState(
           isRevert: isRevertAction(action.id),
           isDeletion: action.id === deleteActionId,
           mayScale: mentionsReplicas(call),
+          mayResize: mentionsResources(call),
         };
       }),
   );
-  return fetchState(cluster, subjects, at);
+  return fetchState(cluster, subjects, at, sources);
 }
 
 /** Adds the team's declarations to the live state of a cluster. Without its ID, only those about AWS resources apply. */
@@ -115,6 +122,7 @@ export async function fetchStepState(
       ...('dependents' in step ? dependentKinds : []),
     ],
     mayScale: 'changes' in step && mentionsReplicas(step.changes),
+    mayResize: 'changes' in step && mentionsResources(step.changes),
     isRevert: includesRevert(plan.action),
     isDeletion: 'dependents' in step,
   }));
@@ -129,9 +137,15 @@ interface Subject {
   isRevert: boolean;
   isDeletion: boolean;
   mayScale: boolean;
+  mayResize: boolean;
 }
 
-async function fetchState(cluster: Cluster, subjects: readonly Subject[], at: Instant): Promise<ClusterState> {
+async function fetchState(
+  cluster: Cluster,
+  subjects: readonly Subject[],
+  at: Instant,
+  sources: Cluster['evidenceSources'] = [],
+): Promise<ClusterState> {
   const unique = new Map(subjects.flatMap(listQueries).map((query) => [formatQuery(query), query]));
   const reads = await readSharedLists(cluster, [...unique.values()]);
   const record = { schema: 'mendgate.cluster-state/1', source: 'planning', at, reads } as const;
@@ -142,12 +156,38 @@ async function fetchState(cluster: Cluster, subjects: readonly Subject[], at: In
   const scaled = subjects.flatMap(({ target, mayScale }) => (mayScale ? findObject(listed, target) : []));
   queries.push(...[...new Set(scaled)].flatMap((object) => listSaturationLogs(listed, object)));
   const logs = await pMap(queries, (query) => readLog(cluster, query), { concurrency: 8 });
-  const state = logs.length === 0 ? listed : createClusterState({ ...record, reads: [...reads, ...logs] });
+  const mayGrow = subjects.some(({ mayScale, mayResize }) => mayScale || mayResize);
+  const others = [...logs, ...(mayGrow ? await readAllPods(cluster, listed) : [])];
+  const state = others.length === 0 ? listed : createClusterState({ ...record, reads: [...reads, ...others] });
+  const databases = await readConnections(sources, listed, scaled);
   const namespaces = new Set(subjects.filter(({ isDeletion }) => isDeletion).map(({ target }) => target.namespace));
   const readOwned = async (namespace: string | undefined) =>
     [namespace, await fetchOwnedObjects(cluster, namespace)] as const;
   const ownedObjects = new Map(await pMap(namespaces, readOwned, { concurrency: 1 }));
-  return { ...state, ownedObjects, ownNamespace: await cluster.getOwnNamespace?.() };
+  return { ...state, databases, ownedObjects, ownNamespace: await cluster.getOwnNamespace?.() };
+}
+
+/** The pods of a larger cluster take too long to list for each plan. Only those of the plan's namespace then count. */
+const maxNodesForAllPods = 50;
+
+/** Reads the pods of all namespaces, which decide how much room the nodes have. */
+async function readAllPods(cluster: Cluster, listed: ClusterState): Promise<RecordedQuery[]> {
+  const nodes = listKnown(listed, 'Node', undefined).length;
+  if (nodes === 0 || nodes > maxNodesForAllPods || listed.list('Pod', undefined).is === 'found') return [];
+  return readSharedLists(cluster, [{ verb: 'list', kind: 'Pod' }]);
+}
+
+/** Reads the connections of the databases that some workloads or their autoscalers use, without their catalogs. */
+function readConnections(
+  sources: NonNullable<Cluster['evidenceSources']>,
+  listed: ClusterState,
+  objects: readonly KubeObject[],
+) {
+  const workloads = objects.flatMap((object) => findScaled(listed, object));
+  const cluster = { evidenceSources: sources.map(({ readCatalog: _, ...source }) => source) };
+  return readDatabases({ cluster, settings: {}, isAwaited: true }, (database) =>
+    isDatabaseOnPath(listed, workloads, database),
+  );
 }
 
 /** Enough to reach the start of a container that has just migrated a database. */

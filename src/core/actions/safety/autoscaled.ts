@@ -3,7 +3,7 @@
 import { asRecord } from '../../evidence/state/parse.ts';
 import { applyChanges } from '../patch.ts';
 import { type PlanEffect, toWorkloadChange, type WorkloadChange } from './effect.ts';
-import { findScaled } from './rules/saturation.ts';
+import { findScaled } from './headroom/kubernetes.ts';
 
 /** Lists the scale-downs to a bound that a plan lowers. A maximum forces one, and a minimum only allows it. */
 export function listAutoscaledWorkloads(

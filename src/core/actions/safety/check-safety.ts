@@ -14,6 +14,7 @@ import { direction, heap } from './rules/direction.ts';
 import { endpoints } from './rules/endpoints.ts';
 import { evictionRules } from './rules/evictions.ts';
 import { feasibilityRules } from './rules/feasibility.ts';
+import { headroom } from './rules/headroom.ts';
 import { identity } from './rules/identity.ts';
 import { intent } from './rules/intent.ts';
 import { overrideRules } from './rules/overrides.ts';
@@ -26,7 +27,6 @@ import { interruption } from './rules/restarts.ts';
 import { restriction } from './rules/restriction.ts';
 import { retention } from './rules/retention.ts';
 import { rollbackRules } from './rules/rollbacks.ts';
-import { saturation } from './rules/saturation.ts';
 import { setting } from './rules/settings.ts';
 import { source } from './rules/sources.ts';
 import { statefulRules } from './rules/stateful.ts';
@@ -56,7 +56,7 @@ export const safetyRules: readonly SafetyRule[] = [
   ...feasibilityRules,
   endpoints,
   dependency,
-  saturation,
+  headroom,
   ...capacityRules,
   identity,
   recreation,

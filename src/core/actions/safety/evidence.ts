@@ -32,6 +32,10 @@ export const dependencyKinds: Kind[] = [
 /** Whether the parameters of a call, or the changes of a step, can set a replica count. */
 export const mentionsReplicas = (values: unknown): boolean => /replicas"/i.test(JSON.stringify(values));
 
+/** Whether they can set the resources of a container. */
+export const mentionsResources = (values: unknown): boolean =>
+  /resources|(?:memory|cpu)(?:Request|Limit)/.test(JSON.stringify(values));
+
 /** The kind that links each kind of workload to its pods and earlier templates. */
 const revisionKinds = new Map<string, Kind>([
   ['Deployment', 'ReplicaSet'],

@@ -2,16 +2,22 @@ import type { Alert } from '../../../contracts/alerts/alert.ts';
 import type { AwsEvidence } from '../../../contracts/aws/evidence.ts';
 import { alarmKind } from '../../../contracts/aws/resources.ts';
 import { rethrowPostponed } from '../../../contracts/common/errors.ts';
+import type { Resource } from '../../../contracts/common/resource.ts';
+import type { Instant } from '../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { formatResource } from '../../../views/common/resource.ts';
+import { listWorkloadSummaries } from '../../evidence/cluster/network/services.ts';
+import { toTarget } from '../../evidence/finding.ts';
+import { isSameTarget } from '../../evidence/format.ts';
+import { type ClusterState, collectedNamespaces } from '../../evidence/types.ts';
 import type { Aws } from '../../platform/ports/aws.ts';
 import type { Scope } from '../scope.ts';
 import { isAtHost } from './calls.ts';
 import { addAlertEvidence, createAwsEvidence } from './collect.ts';
 import { collectResources } from './collect-resources.ts';
-import { type Lead, listLeads } from './leads.ts';
+import { type Lead, listConfigured, listLeads } from './leads.ts';
 import { toAwsResource } from './links.ts';
 import { collectAlarms } from './locate/alarms.ts';
 import { findLogGroups } from './locate/log-metrics.ts';
@@ -30,8 +36,39 @@ export async function followToAws(
   { namespace }: Scope,
 ): Promise<ClusterStateRecord> {
   const leads = listLeads(record, namespace, workload ?? resource?.name);
+  const evidence = await collectLeads(aws, leads, { id, project }, record.at);
+  if (evidence === undefined) return record;
+  // The dependencies of a healthy workload are only context, so its diagnosis is complete without them.
+  const objects = leads.filter(({ isFailing }) => isFailing).map(({ object }) => object);
+  if (evidence.resources.length + objects.length === 0) return record;
+  return { ...record, aws: { ...evidence, gaps: [], behind: { objects, gaps: evidence.gaps } } };
+}
+
+/** Reads the AWS resources that some workloads are configured to call. It is undefined if they name none. */
+export function collectDependencies(
+  aws: Aws,
+  cluster: ClusterState,
+  workloads: readonly Resource[],
+  incident: Pick<Incident, 'id' | 'project'>,
+): Promise<AwsEvidence | undefined> {
+  const leads = listWorkloadSummaries(cluster, collectedNamespaces)
+    .filter(({ object }) => workloads.some((workload) => isSameTarget(workload, toTarget(object))))
+    .flatMap((workload) =>
+      listConfigured(cluster, workload).map(
+        (lead): Lead => ({ ...lead, role: 'dependency', object: toTarget(workload.object) }),
+      ),
+    );
+  return collectLeads(aws, leads, incident, cluster.at);
+}
+
+async function collectLeads(
+  aws: Aws,
+  leads: readonly Lead[],
+  { id, project }: Pick<Incident, 'id' | 'project'>,
+  at: Instant,
+): Promise<AwsEvidence | undefined> {
   const first = leads.find(({ address }) => aws.regions.includes(address.region)) ?? leads[0];
-  if (first === undefined) return record;
+  if (first === undefined) return undefined;
   const { region, text, ref = { kind: 'AWS::Endpoint', name: text } } = first.address;
   const evidence = createAwsEvidence(aws, { ...ref, region });
   // A member could otherwise read any database's events and logs by putting its address in a pod.
@@ -40,11 +77,8 @@ export async function followToAws(
       source: formatLead(first),
       reason: `AWS resources are not read for project ${project}. Ask a user with access to all projects to check it`,
     });
-  else await readLeads(aws, evidence, leads, { source: formatLead(first), session: id, at: record.at });
-  // The dependencies of a healthy workload are only context, so its diagnosis is complete without them.
-  const objects = leads.filter(({ isFailing }) => isFailing).map(({ object }) => object);
-  if (evidence.resources.length + objects.length === 0) return record;
-  return { ...record, aws: { ...evidence, gaps: [], behind: { objects, gaps: evidence.gaps } } };
+  else await readLeads(aws, evidence, leads, { source: formatLead(first), session: id, at });
+  return evidence;
 }
 
 /** Adds to a cluster's record the lines behind an alarm that names a workload, if a log filter publishes its metric. */

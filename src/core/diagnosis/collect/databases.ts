@@ -15,7 +15,8 @@ import type { Cluster } from '../../platform/ports/cluster.ts';
 import type { EvidenceClient, SignalBudget } from '../../platform/ports/evidence-sources.ts';
 import { type QueryContext, signalBudget, toGapReason } from './run-queries.ts';
 
-type DatabaseContext = Pick<QueryContext, 'settings'> & {
+type DatabaseContext = {
+  settings: Pick<QueryContext['settings'], 'signals'>;
   cluster: Pick<Cluster, 'evidenceSources' | 'getRedactionKey'>;
   /** Set if a request waits for the result, so that a database gets no more time than another source. */
   isAwaited?: boolean | undefined;

@@ -5,10 +5,14 @@ import type { Instant } from '../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { FindingRecord, Incident } from '../../../contracts/incidents/incident.ts';
 import { type AnyKind, type KubeObject, kinds } from '../../../contracts/kubernetes/core.ts';
+import { findObject } from '../../actions/safety/effect.ts';
+import { mentionsReplicas } from '../../actions/safety/evidence.ts';
+import { findScaled } from '../../actions/safety/headroom/kubernetes.ts';
 import { collectAwsState } from '../../diagnosis/aws/collect.ts';
-import { followToAws } from '../../diagnosis/aws/to-aws.ts';
+import { collectDependencies, followToAws } from '../../diagnosis/aws/to-aws.ts';
 import { collectClusterState, collectedKinds } from '../../diagnosis/collect/collect.ts';
 import { getScopeNamespace, type Scope } from '../../diagnosis/scope.ts';
+import { toTarget } from '../../evidence/finding.ts';
 import { keepReads } from '../../evidence/history/aws/collected-reads.ts';
 import { addAwsChanges } from '../../evidence/history/aws/evidence.ts';
 import { attachHistory, type Refresh } from '../../evidence/history/evidence.ts';
@@ -140,8 +144,19 @@ async function openCluster(
     },
     async readLive(findings) {
       const declarations = (await ports.settings.read(tenant, 'declarations')).value;
-      const state = addDeclarations(await fetchPlanningState(client, findings, at), declarations, source);
-      const aws = await fetchAwsPlanningState(ports.aws, findings, { at, session });
+      // More replicas need room in their databases.
+      const scaled = findings.flatMap(({ analysis, actions }) =>
+        actions.filter(mentionsReplicas).map(({ target = analysis.object }) => target),
+      );
+      const sources = scaled.length > 0 ? await openIncidentSources(ports, incident, { cluster: source, session }) : [];
+      const live = await fetchPlanningState(client, findings, at, attachSources(client, sources).evidenceSources);
+      const state = addDeclarations(live, declarations, source);
+      const workloads = scaled
+        .flatMap((target) => findObject(state, target))
+        .flatMap((item) => findScaled(state, item));
+      const aws =
+        (await fetchAwsPlanningState(ports.aws, findings, { at, session })) ??
+        (await collectDependencies(meterAws(ports, incident), state, workloads.map(toTarget), incident));
       return aws === undefined ? state : { ...state, aws };
     },
   };

@@ -82,8 +82,8 @@ const isPermanent = (failure: FilterFailure): boolean =>
     ? failure.shortages.some(({ requested, allocatable }) => requested > allocatable)
     : ['node-affinity', 'taint', 'cordon', 'volume'].includes(failure.is);
 
-/** Says whether a node accepts a new pod once the workload's own pods are gone. */
-function findRoom(cluster: ClusterState, { pods }: WorkloadChange, { metadata, spec }: Deployment) {
+/** Runs the scheduler's filters for a new pod once the workload's own pods are gone. It is undefined without nodes. */
+export function simulatePlacement(cluster: ClusterState, { pods, after: { metadata, spec } }: WorkloadChange) {
   const { template } = spec;
   const name = `${metadata.name}-0`;
   const pod: Pod = {
@@ -98,18 +98,27 @@ function findRoom(cluster: ClusterState, { pods }: WorkloadChange, { metadata, s
     pods: info.pods?.filter((other) => !own.has(toObjectKey(other))),
   }));
   const constraints = getPodConstraints(pod);
-  if (nodes === undefined || constraints === undefined) return 'unknown';
-  const results = filterNodes(cluster, pod, constraints, nodes);
+  return nodes && constraints && filterNodes(cluster, pod, constraints, nodes);
+}
+
+/** Says whether a node accepts a new pod. */
+function findRoom(cluster: ClusterState, change: WorkloadChange) {
+  const results = simulatePlacement(cluster, change);
+  if (results === undefined) return 'unknown';
   if (results.some(({ failures }) => failures.length === 0)) return 'now';
   return results.some(({ failures }) => !failures.some(isPermanent)) ? 'later' : 'never';
 }
 
-/** The scheduler ignores limits, so a pod whose requests have not grown fits wherever the old one did. */
-function needsOtherRoom({ before, after }: WorkloadChange, fields: readonly FieldDiff[]): boolean {
-  if (fields.some((field) => isOneOf(field, placementFields) && !isOneOf(field, ['resources']))) return true;
+/** Whether the new pods request more of anything. The scheduler ignores limits. */
+export function hasLargerRequests({ before, after }: WorkloadChange): boolean {
   const earlier = getPodRequests(before.spec.template);
   return [...getPodRequests(after.spec.template)].some(([resource, amount]) => amount > (earlier.get(resource) ?? 0n));
 }
+
+/** A pod with the same constraints, whose requests have not grown, fits wherever the old one did. */
+const needsOtherRoom = (change: WorkloadChange, fields: readonly FieldDiff[]): boolean =>
+  fields.some((field) => isOneOf(field, placementFields) && !isOneOf(field, ['resources'])) ||
+  hasLargerRequests(change);
 
 const nodeFit: SafetyRule = {
   id: 'node-fit',
@@ -118,7 +127,7 @@ const nodeFit: SafetyRule = {
       const { name, before, after, restored } = change;
       const fields = diffTemplates(before.spec.template, after.spec.template);
       if (restored?.availability === 'now' || !fields.some((field) => isOneOf(field, placementFields))) return [];
-      const room = findRoom(cluster, change, after);
+      const room = findRoom(cluster, change);
       if (room === 'now') return [];
       if (room === 'unknown' && !needsOtherRoom(change, fields)) return [];
       if (room === 'unknown') return noteLimit(`whether a node accepts the new pods of ${name} is not known`);

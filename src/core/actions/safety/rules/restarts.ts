@@ -22,7 +22,9 @@ function describePulls(containers: readonly Record<string, unknown>[]): string[]
   return containers.flatMap(({ image, imagePullPolicy }) => {
     const { tag = 'latest', digest } = parseImage(image);
     const isPulled = imagePullPolicy === 'Always' || (tag === 'latest' && imagePullPolicy !== 'Never');
-    return isPulled && !digest ? `image ${image} is pulled again, and its tag may now stand for other code` : [];
+    return image && isPulled && !digest
+      ? `image ${image} is pulled again, and its tag may now stand for other code`
+      : [];
   });
 }
 

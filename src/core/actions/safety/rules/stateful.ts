@@ -15,6 +15,7 @@ import { asRecord, asRecords } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import type { PlanEffect, WorkloadChange } from '../effect.ts';
 import type { Effect } from '../effects/effects.ts';
+import { findScaled } from '../headroom/kubernetes.ts';
 import { hasRun } from '../images.ts';
 import {
   adviseAgainst,
@@ -26,7 +27,6 @@ import {
   warn,
 } from '../rule.ts';
 import { hasDataStorePort, isPersistent, listMounts } from './data.ts';
-import { findScaled } from './saturation.ts';
 
 /** An inline CSI volume ends with its pod, and usually holds secrets. */
 const holdsData = (volume: Record<string, unknown>): boolean => isPersistent(volume) && !('csi' in volume);

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import type { AwsStateOf } from '../../../../contracts/aws/resources.ts';
 import { secondsBetween } from '../../../../contracts/common/time.ts';
+import { measureConnections } from '../../../evidence/aws/connections.ts';
 import { formatDataEnd } from '../../../evidence/aws/metrics.ts';
 import { type AwsView, findRecent, formatEvent, getLatest } from '../../../evidence/aws/view.ts';
 import type { FixContext, FixValues } from '../fix.ts';
@@ -80,23 +81,6 @@ const unavailable = defineAwsCause('database', {
   },
 });
 
-const largeInstanceGiB: Record<string, number> = { t: 8, m: 8, r: 16 };
-const sizeFactors: Record<string, number> = { micro: 1 / 8, small: 1 / 4, medium: 1 / 2, large: 1, xlarge: 2 };
-
-/**
- * Estimates the default `max_connections`. It depends on the memory that RDS leaves to the engine, which no API reports.
- *
- * @see Amazon RDS User Guide, "Maximum number of database connections".
- */
-function estimateConnectionLimit({ engine, instanceClass }: Database): number | undefined {
-  const [, family = '', multiple, size = ''] = /^db\.([tmr])\w+\.(\d*)([a-z]+)$/.exec(instanceClass) ?? [];
-  const memoryGiB = (largeInstanceGiB[family] ?? 0) * (sizeFactors[size] ?? 0) * Number(multiple || 1);
-  if (memoryGiB === 0) return undefined;
-  const bytes = (memoryGiB * 0.95 - 0.25) * gibibyte;
-  if (engine === 'postgres') return Math.min(5000, Math.round(bytes / 9_531_392));
-  return engine === 'mysql' ? Math.round(bytes / 12_582_880) : undefined;
-}
-
 const connectionsExhausted = defineAwsCause('database', {
   id: 'rds.connections-exhausted',
   title: 'RDS connections are exhausted',
@@ -105,10 +89,7 @@ const connectionsExhausted = defineAwsCause('database', {
   failsClients: true,
   detect(view) {
     const [refusal] = findRecent(view, 'logs', /too many (connections|clients)|remaining connection slots/i);
-    const isEstimate = view.state.maxConnections === 'default';
-    const limit = isEstimate ? estimateConnectionLimit(view.state) : Number(view.state.maxConnections) || undefined;
-    const connections = getLatest(view, 'DatabaseConnections') ?? 0;
-    const isAtLimit = limit !== undefined && connections >= 0.9 * limit;
+    const { used: connections, max: limit, isEstimate, isFull: isAtLimit } = measureConnections(view);
     if (refusal === undefined && !isAtLimit) return undefined;
     const use = `${connections} connections${formatDataEnd(view, 'DatabaseConnections')}`;
     return {
