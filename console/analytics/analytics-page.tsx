@@ -9,6 +9,7 @@ import type { MetricsReport } from '../../src/contracts/api/analytics.ts';
 import { Dataset } from '../../src/contracts/learning/episode.ts';
 import {
   datasetNotices,
+  listCostMetrics,
   listHelpMetrics,
   listLearningMetrics,
   listOutcomeMetrics,
@@ -101,9 +102,13 @@ function Metrics({ dataset, days, children }: Period & { children(report: Metric
 }
 
 function Help({ dataset, days }: Period): ReactNode {
+  const usage = useReport('get-llm-usage', { query: { days } }).data;
+  const costs = usage ? listCostMetrics(usage) : [];
   return (
     <QueryContent query={useReport('get-help-report', { query: { dataset, days } })} label="Incidents">
-      {(report) => report.incidents > 0 && <KeyMetrics metrics={listHelpMetrics(report)} />}
+      {(report) =>
+        report.incidents + costs.length > 0 && <KeyMetrics metrics={[...listHelpMetrics(report), ...costs]} />
+      }
     </QueryContent>
   );
 }

@@ -7,9 +7,10 @@ import type { ReactNode } from 'react';
 import { type MetricsReport, type PeriodMetrics, Phase } from '../../src/contracts/api/analytics.ts';
 import { attemptLabels } from '../../src/views/incidents/lifecycle.ts';
 import { formatRate, formatSeconds, type KeyMetric } from '../../src/views/learning/format.ts';
+import { formatCost, formatUsd } from '../../src/views/llm/cost.ts';
 import { useReport } from '../api/analytics.ts';
 import { EmptyState, QueryContent, Section } from '../components/section.tsx';
-import { formatCost, formatUsd, pluralize } from '../view-models/format.ts';
+import { pluralize } from '../view-models/format.ts';
 
 interface ChartProps {
   report: MetricsReport;

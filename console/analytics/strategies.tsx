@@ -54,7 +54,7 @@ export function Strategies({ dataset }: { dataset: Dataset }): ReactNode {
               Fix: ({ title }) => title,
               ...(level !== 'cause' && { Scope: ({ scope }: StrategyView) => formatScope(scope) }),
               Confidence: ({ confidence }) => formatRate(confidence),
-              Worked: ({ counts }) => formatCounts(counts),
+              Helped: ({ counts }) => formatCounts(counts),
               'Rejected or edited': ({ counts }) => counts.rejections + counts.edits,
               'Median duration': ({ medianSeconds }) => formatSeconds(medianSeconds),
               ...(level === 'cause' && { History: renderVersion }),

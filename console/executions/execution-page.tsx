@@ -72,7 +72,10 @@ function Summary({ execution: { remediation, title, params, mode } }: { executio
         <KeyValuePairs
           columns={3}
           items={[
-            { label: 'Status', value: <Status label={getPlanLabel(remediation, request?.plan)} /> },
+            {
+              label: 'Status',
+              value: <Status label={getPlanLabel(remediation, request?.plan, details?.remediations)} />,
+            },
             {
               label: 'Runbook',
               value: runbook && (

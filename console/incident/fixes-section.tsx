@@ -145,7 +145,7 @@ export function PendingTrackRecord({ details, proposal }: { details: IncidentDet
 
 function PlanItem({ proposal, details }: { proposal: Proposal; details: IncidentDetails }): ReactNode {
   const remediation = details.remediations.find((item) => item.proposal === proposal.id);
-  const label = remediation ? getPlanLabel(remediation, proposal.plan) : planLabels.superseded;
+  const label = remediation ? getPlanLabel(remediation, proposal.plan, details.remediations) : planLabels.superseded;
   const context = getPlanContext(details, proposal);
   return (
     <>

@@ -6,13 +6,14 @@ import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
 import type { LlmCallList } from '../../src/contracts/api/llm.ts';
 import { countBudgetTokens, type LlmCall, type LlmTotals } from '../../src/contracts/llm/call.ts';
+import { formatCost, formatUsd } from '../../src/views/llm/cost.ts';
 import { useLlmCalls } from '../api/llm.ts';
 import { listItems } from '../api/queries.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
 import { useSiteConfig } from '../app/session.ts';
 import { EmptyState, LazyDetails, LoadMore, QueryContent, Section } from '../components/section.tsx';
 import { InlineText, Message, TextBlock } from '../components/untrusted-text.tsx';
-import { formatCost, formatCount, formatTimestamp, formatUsd } from '../view-models/format.ts';
+import { formatCount, formatTimestamp } from '../view-models/format.ts';
 
 const icons = { pending: 'pending', succeeded: 'success', failed: 'error' } as const;
 

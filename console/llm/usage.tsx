@@ -8,11 +8,12 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import { type ReactNode, useState } from 'react';
 import type { LlmUsageReport } from '../../src/contracts/api/llm.ts';
 import { connectionTestId, type LlmTotals } from '../../src/contracts/llm/call.ts';
+import { formatCost, formatUsd } from '../../src/views/llm/cost.ts';
 import { useReport } from '../api/analytics.ts';
 import { DataTable } from '../components/data-table.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { QueryContent, Section } from '../components/section.tsx';
-import { formatCost, formatCount, formatPercent, formatUsd, pluralize } from '../view-models/format.ts';
+import { formatCount, formatPercent, pluralize } from '../view-models/format.ts';
 import { BudgetBars } from './calls.tsx';
 
 const periods = [

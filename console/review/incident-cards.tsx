@@ -88,7 +88,10 @@ export function WaitingPlanCard({
           submit={cancel}
           onClose={() => setCanceling(false)}
         >
-          <span>The plan will not run. As with a rejection, the incident closes unless it has other plans.</span>
+          <span>
+            The plan will not run, and Mendgate will not propose another one. While the problem lasts, the incident is
+            escalated, unless it has other plans.
+          </span>
         </FormDialog>
       )}
     </>

@@ -1,6 +1,5 @@
 import { type Instant, toMillis } from '../../src/contracts/common/time.ts';
 import { isTimeZone } from '../../src/contracts/common/time-zone.ts';
-import type { LlmCharge } from '../../src/contracts/llm/call.ts';
 import type { Target } from '../../src/contracts/remediation/plan.ts';
 import { sanitizeLine } from '../../src/text/text.ts';
 import { formatDuration } from '../../src/views/common/time.ts';
@@ -58,19 +57,6 @@ export const formatTimestamp = (at: Instant, parts: Partial<Omit<WrittenTime, 'i
   formatWrittenTime({ instant: at, hasDate: true, hasSeconds: true, hasZone: true, ...parts }, timeZone);
 
 export { formatDuration };
-
-const usdFormat = new Intl.NumberFormat('en', { style: 'currency', currency: 'USD' });
-const smallUsdFormat = new Intl.NumberFormat('en', { style: 'currency', currency: 'USD', maximumSignificantDigits: 3 });
-
-/** Formats US dollars. Small amounts keep their significant digits, because a call often costs less than a cent. */
-export const formatUsd = (usd: number): string =>
-  (usd !== 0 && Math.abs(usd) < 0.1 ? smallUsdFormat : usdFormat).format(usd);
-
-/** Formats the cost of LLM calls without presenting a model that has no price as free. */
-export function formatCost({ costUsd, unpricedTokens }: LlmCharge): string {
-  if (unpricedTokens === 0) return formatUsd(costUsd);
-  return costUsd === 0 ? 'no price set' : `at least ${formatUsd(costUsd)}`;
-}
 
 /** Removes the document title from a heading path such as `Title > Section`. */
 export const formatSectionTitle = (documentTitle: string, heading: string): string =>

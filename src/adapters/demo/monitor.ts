@@ -5,6 +5,7 @@ import type { Clock } from '../../core/platform/ports/time.ts';
 import { getAlertSource, resolvePayload } from './alerts.ts';
 import type { DemoCluster } from './index.ts';
 import { type Scenario, scenarios } from './scenarios.ts';
+import { listPastReleases, type PastRelease } from './seed.ts';
 
 /** The webhook payload of each scenario whose alerts are firing. */
 export type FiringAlerts = Partial<Record<DemoScenario, unknown>>;
@@ -28,6 +29,8 @@ export interface DemoMonitorOptions {
   addRunbook?(path: string): Promise<void>;
   /** Brings the change history up to date, before and after a scenario's edits. */
   recordChanges?(): Promise<void>;
+  /** Adds the releases that a scenario has in its past to the change history. */
+  recordReleases?(releases: PastRelease[]): Promise<void>;
   /** Lets time pass, so that a scenario's edits take effect before its alert is sent. */
   wait?(seconds: number): Promise<void>;
   firing?: FiringAlerts;
@@ -50,7 +53,7 @@ export function getScenario(name: DemoScenario): Scenario {
 
 /** Creates a monitor. Its operations run one at a time, and a resolution that was not delivered is sent again. */
 export function createDemoMonitor(options: DemoMonitorOptions): DemoMonitor {
-  const { demo, clock, send, addRunbook, recordChanges, wait, firing = {}, save } = options;
+  const { demo, clock, send, addRunbook, recordChanges, recordReleases, wait, firing = {}, save } = options;
   const inTurn = pLimit(1);
   const resolve = async (name: DemoScenario): Promise<void> => {
     await send(resolvePayload(firing[name], clock.now()), getAlertSource(getScenario(name)));
@@ -67,6 +70,7 @@ export function createDemoMonitor(options: DemoMonitorOptions): DemoMonitor {
     if (name in firing) await resolve(name);
     if (scenario.runbook) await addRunbook?.(scenario.runbook);
     demo.seed(scenario);
+    await recordReleases?.(listPastReleases(scenario, clock.now()));
     if (scenario.edits) {
       await recordChanges?.();
       demo.edit(scenario);

@@ -1,5 +1,6 @@
 import { Json } from '../../contracts/common/json.ts';
-import { Deployment, type PodTemplate, Service } from '../../contracts/kubernetes/core.ts';
+import { addSeconds, type Instant } from '../../contracts/common/time.ts';
+import { Deployment, type KubeObject, type PodTemplate, Service } from '../../contracts/kubernetes/core.ts';
 import { advanceSimulation } from './controllers/deployment.ts';
 import { applyDeploymentDefaults, applyServiceDefaults, applyTemplateDefaults } from './defaults.ts';
 import { formatTimestamp, generateClusterIp, generateUid } from './identifiers.ts';
@@ -161,6 +162,30 @@ export function seedScenario(clusterState: DemoState, scenario: Scenario, now: n
   }
   advanceSimulation({ clusterState, timings }, now);
 }
+
+/** A rollout that happened before its scenario was loaded, so that no read of the cluster could see it. */
+export interface PastRelease {
+  at: Instant;
+  by: string;
+  before: KubeObject;
+  after: KubeObject;
+}
+
+/** Lists the revisions of a scenario's workloads that followed their first. */
+export const listPastReleases = ({ namespace, workloads }: Scenario, now: Instant): PastRelease[] =>
+  workloads.flatMap(({ name, revisions }) => {
+    const toObject = (template: PodTemplate) => ({
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: { name, namespace },
+      spec: { template: applyTemplateDefaults(structuredClone(template)) },
+    });
+    return revisions.flatMap(({ secondsAgo, template }, index) => {
+      const previous = revisions[index - 1];
+      const at = addSeconds(now, -secondsAgo);
+      return previous ? { at, by: deployer, before: toObject(previous.template), after: toObject(template) } : [];
+    });
+  });
 
 /** Makes the edits of a loaded scenario as their authors would, and starts the rollouts that follow from them. */
 export function applyEdits(

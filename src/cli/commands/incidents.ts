@@ -1,5 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { Option } from 'commander';
+import { maxLlmUsageDays } from '../../contracts/api/llm.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { countComments } from '../../contracts/incidents/comments.ts';
 import type { EvidenceType } from '../../contracts/incidents/evidence.ts';
@@ -9,7 +10,13 @@ import { formatAwsLocation } from '../../views/common/resource.ts';
 import { formatEvidence } from '../../views/incidents/evidence.ts';
 import { getStatusName, incidentLabels } from '../../views/incidents/lifecycle.ts';
 import { formatIncidentTitle, shortenIncidentId } from '../../views/incidents/overview.ts';
-import { datasetNotices, formatRecord, listHelpMetrics, listOutcomeMetrics } from '../../views/learning/format.ts';
+import {
+  datasetNotices,
+  formatRecord,
+  listCostMetrics,
+  listHelpMetrics,
+  listOutcomeMetrics,
+} from '../../views/learning/format.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { followSteps } from '../client/follow-steps.ts';
 import { fetchMatches, findIncident, findIncidentOrRequest, type ListOptions } from '../client/lookup.ts';
@@ -135,12 +142,13 @@ export const incidentsCommand = defineCommand({
           client.call('get-learning-metrics', { query }),
           client.call('get-knowledge-graph'),
         ]);
-        return { incidents, metrics, solutions };
+        const days = String(Math.min(Number(query.days), maxLlmUsageDays));
+        return { incidents, metrics, solutions, llm: await client.call('get-llm-usage', { query: { days } }) };
       },
-      print({ incidents, metrics, solutions }, _, { days }) {
+      print({ incidents, metrics, solutions, llm }, _, { days }) {
         printTable(
           [`LAST ${days} DAYS`, 'VALUE', 'DETAILS'],
-          [...listHelpMetrics(incidents), ...listOutcomeMetrics(metrics)],
+          [...listHelpMetrics(incidents), ...listOutcomeMetrics(metrics), ...listCostMetrics(llm)],
         );
         if (solutions.length > 0) {
           printLine('\nThe record of each fix, over all time:');

@@ -2,6 +2,7 @@ import { Option } from 'commander';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { LlmCall, LlmCharge } from '../../contracts/llm/call.ts';
 import type { IncidentReport } from '../../runtime/local/llm-incidents.ts';
+import { formatCost } from '../../views/llm/cost.ts';
 import { askToConfirm } from '../confirm.ts';
 import { defineCommand } from '../define-command.ts';
 import { printJson, printLine, printStderr, printTable } from '../output/terminal.ts';
@@ -81,12 +82,11 @@ function printReport({ items, total, advice }: IncidentReport): void {
 }
 
 const chargeColumns = ['TOKENS IN', 'TOKENS OUT', 'COST'];
-const formatUsd = (usd: number) => `$${usd.toFixed(4)}`;
 
 const formatCharge = ({ inputTokens, cachedTokens, outputTokens, unpricedTokens, costUsd }: LlmCharge) => [
   `${inputTokens}${cachedTokens ? ` (${cachedTokens} cached)` : ''}`,
   String(outputTokens),
-  unpricedTokens > 0 && costUsd === 0 ? 'unpriced' : formatUsd(costUsd),
+  formatCost({ costUsd, unpricedTokens }),
 ];
 
 const formatCall = (call: LlmCall) => [

@@ -91,7 +91,7 @@ function listIncidentHeaderBlocks(
   plan: CurrentPlan | undefined,
   options: FormatOptions,
 ): Block[] {
-  const { id, openedAt, assignee, acknowledged } = incident;
+  const { id, openedAt } = incident;
   // A plan that has started keeps the incident's Why, which can be newer than its own.
   const header = plan?.isPending
     ? describeHeader(incident, overview, plan.proposal)
@@ -107,7 +107,7 @@ function listIncidentHeaderBlocks(
   return [
     ...listTitleBlocks(header.title, context, options),
     { name: 'Status', lines: [`   ${status}`] },
-    ...toBlocks('Assignee', assignee ? [`${assignee}${acknowledged ? ' (acknowledged)' : ''}`] : [], options),
+    ...toBlocks('Assignee', describeAssignee(incident), options),
     ...listHeaderBlocks(header, options),
     ...toBlocks('Note', guess ? [explainGuess(guess, incident.webhook)] : [], options),
   ];
@@ -295,4 +295,9 @@ function formatRemediation(details: IncidentDetails, proposal: string, commandPr
     ...(plan.request ? listAnswerBlocks(plan.request, commandPrefix, options) : []),
   ];
   return [joinBlocks(blocks)];
+}
+
+function describeAssignee({ assignee, acknowledged }: IncidentDetails['incident']): string[] {
+  if (acknowledged === undefined) return assignee ? [assignee] : [];
+  return [`${assignee ?? 'nobody'} (acknowledged${acknowledged.by === assignee ? '' : ` by ${acknowledged.by}`})`];
 }

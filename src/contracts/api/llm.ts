@@ -31,8 +31,11 @@ export const LlmCallList = pageSchema(LlmCall).extend({ usage: LlmUsage, budget:
 export type LlmCallList = z.infer<typeof LlmCallList>;
 nameSchema({ LlmCallList }, 'A page of the LLM calls of an incident, with its usage.');
 
+/** The longest period for which usage is reported. */
+export const maxLlmUsageDays = 90;
+
 /** The number of UTC days to report, ending today. */
-const LlmUsageQuery = z.object({ days: z.coerce.number().int().min(1).max(90).default(7) });
+const LlmUsageQuery = z.object({ days: z.coerce.number().int().min(1).max(maxLlmUsageDays).default(7) });
 
 /** A tenant's usage over several days. */
 export const LlmUsageReport = z.strictObject({

@@ -93,6 +93,8 @@ export const ObjectVersions = z.strictObject({
       name: text,
       version: text,
       health: WorkloadHealth.optional(),
+      /** Set if it was unavailable shortly before the read. Until then, its ready pods do not show that it is healthy. */
+      steadyAt: Instant.optional(),
       changes: ChangeCount.optional(),
       /** When an AWS resource was last compared. */
       readAt: Instant.optional(),

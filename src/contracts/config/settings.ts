@@ -40,7 +40,10 @@ export const WorkflowSettings = z.strictObject({
       return new Set(users).size === users.length;
     }, 'list each user once: users of earlier levels are notified at later levels too')
     .optional(),
-  /** Required approvals by plan risk (default 1). Changes do not affect open approval requests. */
+  /**
+   * Required approvals by plan risk (default 1). Raising a number also applies to open requests and approved plans.
+   * Lowering it applies only to new requests.
+   */
   approvals: z.record(Risk, z.int().min(1).max(10)).optional(),
   /** Lets the only approver approve any plan alone, including their own. It has no effect while there are several. */
   singleApprover: z.boolean().optional(),

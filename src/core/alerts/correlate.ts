@@ -244,11 +244,19 @@ export async function buildAlertWrites(context: IngestContext, change: AlertChan
     const latest = isWorse ? { alert, contentType, raw: await context.storePayload() } : {};
     const state = { resolvedAt, resolvedWithoutData: resolvedAt ? alert.alarm?.lacksData : undefined, noData };
     const hasReturned = result === 'refired' && (record.value.resolvedAt !== undefined || isNewFiring(change));
-    const returned = hasReturned && describeReturn(context, record.value, alert);
-    writes.push(updateItem(schemas.alert, record, { ...record.value, ...returned, ...latest, ...state }));
+    const current = result === 'refired' ? withLatestText(record.value, alert) : record.value;
+    const returned = hasReturned && describeReturn(context, current, alert);
+    writes.push(updateItem(schemas.alert, record, { ...current, ...returned, ...latest, ...state }));
   }
   return writes;
 }
+
+/** An alert that fires again says what is wrong now, which need not be what was wrong when it first fired. */
+const withLatestText = (record: AlertRecord, { title, description, isClusterAssumed }: Alert): AlertRecord =>
+  // The description begins with the assumption, so one without the other would be misread.
+  isClusterAssumed === record.alert.isClusterAssumed
+    ? { ...record, alert: { ...record.alert, title, description } }
+    : record;
 
 /** As many as the highest threshold of flapping needs. */
 const maxReturns = 20;

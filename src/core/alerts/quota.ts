@@ -11,7 +11,7 @@ import { getCorrelationKey } from './fingerprint.ts';
 const kib = 1024;
 const mib = 1024 * kib;
 const maxQuotaBytes = 1024 * mib;
-/** This much of a disk is left for the work on accepted alerts. */
+/** This much of a disk is left for the work on accepted alerts, or half of the free space if that is less. */
 const reservedBytes = 64 * mib;
 /** A webhook gets only a share of the free space, because charges are estimates and other webhooks need room too. */
 const freeSpaceShare = 1 / 5;
@@ -65,8 +65,8 @@ function getSubject(alert: Alert): string {
   return getCorrelationKey(JSON.stringify([alert.cluster, getAlertLocation(alert)]), alert);
 }
 
-function getQuotaBytes(freeBytes = Number.POSITIVE_INFINITY): number {
-  return Math.min(maxQuotaBytes, Math.max(0, freeBytes - reservedBytes) * freeSpaceShare);
+function getQuotaBytes(freeBytes: number): number {
+  return Math.min(maxQuotaBytes, Math.max(freeBytes / 2, freeBytes - reservedBytes) * freeSpaceShare);
 }
 
 /** Creates the quota of all webhooks. Without `countShared`, or while it fails, the process uses its own counts. */
@@ -97,7 +97,8 @@ export function createWebhookQuota(
       .map((subject) => `${key}/${subject}`)
       .filter((subject) => !chargedSubjects.has(subject));
     const charge = bytes + newSubjects.length * incidentBytes;
-    const quotaBytes = getQuotaBytes(site?.getFreeBytes?.());
+    const freeBytes = site?.getFreeBytes?.() ?? Number.POSITIVE_INFINITY;
+    const quotaBytes = getQuotaBytes(freeBytes);
     // The charge is added before it is checked, so that concurrent deliveries cannot exceed the quota together.
     if ((await add(key, charge)) <= quotaBytes) {
       for (const subject of newSubjects) chargedSubjects.add(subject);
@@ -108,17 +109,22 @@ export function createWebhookQuota(
     if (diskProblem !== undefined)
       throw new MendgateError('Unavailable', diskProblem, 'Nothing was stored. Retry later.');
     const refusals = await add(`${key}/refusals/${Math.floor(now / hourMs)}`, 1);
-    return { error: buildQuotaError(id, quotaBytes), shouldReport: refusals === 1 };
+    return { error: buildQuotaError(id, freeBytes), shouldReport: refusals === 1 };
   };
 }
 
-function buildQuotaError(webhook: string, quotaBytes: number): MendgateError {
-  const reset =
-    'Check the sender. The quota is reset at 00:00 UTC, or when an owner changes the webhook or revokes its secret.';
+const formatMib = (bytes: number): string => `${Math.round((10 * bytes) / mib) / 10} MiB`;
+
+function buildQuotaError(webhook: string, freeBytes: number): MendgateError {
+  const quotaBytes = getQuotaBytes(freeBytes);
+  const message = `webhook ${webhook} is over its daily storage quota of ${formatMib(quotaBytes)}`;
+  const reset = 'The quota is reset at 00:00 UTC, or when an owner changes the webhook or revokes its secret.';
+  if (quotaBytes === maxQuotaBytes)
+    return new MendgateError('Throttled', message, `Check the sender. ${reset}`, { retryAfterSeconds });
   return new MendgateError(
     'Throttled',
-    `webhook ${webhook} is over its daily storage quota of ${Math.floor(quotaBytes / mib)} MiB`,
-    quotaBytes < maxQuotaBytes ? `${reset} Free disk space to raise the quota.` : reset,
+    `${message}, which is that low because the disk has only ${formatMib(freeBytes)} free`,
+    `Free disk space or enlarge the volume to raise the quota. ${reset}`,
     { retryAfterSeconds },
   );
 }

@@ -130,7 +130,7 @@ async function buildIncidentUpdate(
   const refired = changes.filter(({ result }) => result === 'refired');
   const hasNewAlerts = joined + refired.length > 0;
   if (!hasNewAlerts && resolved === 0) return { writes: [], log: [] };
-  const { triage, triagedAlerts } = stored.value;
+  const { title, triage, triagedAlerts } = stored.value;
   const noLongerResolved = refired.filter(({ record }) => record?.value.resolvedAt !== undefined).length;
   // The merge has shown that the alerts of this key have the incident's cause.
   const isNews = refired.length > 0 || (joined > 0 && !isKeyMerged);
@@ -142,6 +142,7 @@ async function buildIncidentUpdate(
     ...(refired.some(isNewFiring) && !stored.value.flapping && forgetEscalationReason(stored.value)),
     ...(user !== undefined && { hasUserAlerts: true }),
     ...markGuessedAlerts(changes),
+    title: refired.find(({ record }) => record?.value.alert.title === title)?.alert.title ?? title,
     triage: updateSeverity(stored.value, changes),
     alerts: stored.value.alerts + joined,
     ...((isGrouped || !isNews) && triagedAlerts !== undefined && { triagedAlerts: triagedAlerts + joined }),

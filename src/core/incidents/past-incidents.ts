@@ -81,7 +81,7 @@ function toDocument({ incident, remediations, proposals, decisions, operations }
       `Cause (${plan.pattern}): ${plan.rootCause}`,
       ...describeFix(plan),
       ...(ranBy === undefined ? [] : [`Run by: ${ranBy}`]),
-      `Outcome (${getPlanLabel(remediation).name}): ${reason}`,
+      `Outcome (${getPlanLabel(remediation, undefined, remediations).name}): ${reason}`,
       ...decisions
         .filter((decision) => decision.planHash === planHash && decision.reason)
         .map((decision) => `Reviewer's comment (${decision.verdict}): ${decision.reason}`),

@@ -155,7 +155,7 @@ function describeRun(proposal: Proposal, history: PlanHistory, sendLogs: boolean
   return [
     steps,
     verdict,
-    remediation ? `Status: ${addPeriod(getPlanLabel(remediation).meaning)}` : [],
+    remediation ? `Status: ${addPeriod(getPlanLabel(remediation, undefined, history.remediations).meaning)}` : [],
     describeReflection(history.episodes?.find((episode) => episode.id === id)?.reflection, sendLogs),
   ].flat();
 }

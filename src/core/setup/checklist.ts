@@ -13,8 +13,8 @@ export interface SetupFacts {
   webhooks: string[];
   /** Whether the AWS deployment gets the CloudWatch alarms of its account, which need no webhook. */
   receivesAlarms: boolean;
-  /** The channels that subscribe to any event. */
-  channels: string[];
+  /** The channels that subscribe to any event. `error` is set while the latest delivery has failed. */
+  channels: { name: string; error?: string | undefined }[];
   hasEmail: boolean;
   /** How many approvers have an email address. */
   recipients: number;
@@ -72,10 +72,13 @@ const requirements: readonly Requirement[] = [
     isRequired: true,
     listConnected: ({ channels, hasEmail, recipients }) => [
       hasEmail && recipients > 0 && `email to ${formatCount(recipients, 'approver')}`,
-      ...channels,
+      ...channels.map(({ name, error }) => error === undefined && name),
     ],
     consequence: 'Nobody is told when a fix waits for approval.',
-    listSteps: ({ site, hasEmail, recipients }) => [
+    explain: ({ channels }) =>
+      channels.map(({ name, error = '' }) => `The latest delivery to channel ${name} failed: ${addPeriod(error)}`),
+    listSteps: ({ site, hasEmail, recipients, channels }) => [
+      ...channels.map(({ name }) => ({ text: `Edit channel ${name} under Settings > Integrations, and test it.` })),
       ...(hasEmail ? [] : setupSteps.email(site)),
       ...(recipients > 0 ? [] : setupSteps.recipient(site)),
       { text: 'To use Slack, Teams or PagerDuty instead of email, choose Add channel under Settings > Integrations.' },

@@ -3,7 +3,7 @@ import { simulatedClusterId } from '../../contracts/deployment/simulation.ts';
 import { Incident } from '../../contracts/incidents/incident.ts';
 import { isTestIncident } from '../../views/setup/test-alert.ts';
 import { listApprovers } from '../approvals/approvers.ts';
-import { listChannels } from '../notifications/channels/channels.ts';
+import { listChannels, loadHealth } from '../notifications/channels/channels.ts';
 import { listConnectedClusters } from '../platform/access/tenancy/clusters.ts';
 import { isPrimaryTenant } from '../platform/access/tenancy/tenants.ts';
 import type { Ports } from '../platform/ports/ports.ts';
@@ -24,7 +24,7 @@ export async function loadSetupFacts(
     isPrimaryTenant(store, tenant),
     listConnectedClusters(ports, tenant),
     listUsedWebhooks(store, tenant),
-    listChannels(store, tenant),
+    listSubscribedChannels(store, tenant),
     countRecipients(store, tenant),
     settings.read(tenant, 'probes'),
   ]);
@@ -38,13 +38,20 @@ export async function loadSetupFacts(
     clusters,
     hasSimulatedCluster: connected.some(({ id }) => id === simulatedClusterId),
     webhooks,
-    channels: channels.filter(({ spec }) => spec.events.length > 0).map(({ name }) => name),
+    channels,
     hasEmail: site.hasEmail === true,
     recipients,
     hasModel: llm === true,
     metrics: await listSourceMetrics(ports, tenant, clusters),
     hasSuccessCriteria: probes.value.verify.length > 0,
   };
+}
+
+async function listSubscribedChannels(store: Store, tenant: string): Promise<SetupFacts['channels']> {
+  const channels = (await listChannels(store, tenant)).filter(({ spec }) => spec.events.length > 0);
+  return Promise.all(
+    channels.map(async ({ name }) => ({ name, error: (await loadHealth(store, { tenant, name }))?.value.error })),
+  );
 }
 
 /** Counts the approvers who have an email address. */

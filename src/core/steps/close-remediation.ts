@@ -72,7 +72,7 @@ async function buildClosing(
     ended.reason = await appendRemainingChanges(store, ended);
   const log = [
     buildSystemEntry('close-remediation', now, 'remediation_closed', ended.id, {
-      outcome: ended.outcome,
+      outcome: isHealthyAgain(ended.outcome) && ended.recovery === 'mitigated' ? 'mitigated' : ended.outcome,
       reason: ended.reason,
     }),
   ];

@@ -58,7 +58,7 @@ const catalog = {
   remediations_total: {
     type: 'counter',
     help: 'Remediations that ended.',
-    dimensions: { outcome: RemediationOutcome.exclude(['pending']).options },
+    dimensions: { outcome: [...RemediationOutcome.exclude(['pending']).options, 'mitigated'] },
   },
   hitl_actions_pending: { type: 'gauge', help: 'Open approval requests.' },
   hitl_actions_total: {

@@ -30,6 +30,10 @@ export const incidentLabels = {
   closed: label('closed', 'stopped', 'The incident ended without a fix that is known to have ended it'),
 } satisfies Record<StatusName, StatusLabel>;
 
+/** Returns the label of the status in an audit entry about an incident. */
+export const findStatusLabel = (status: unknown): StatusLabel | undefined =>
+  Object.entries(incidentLabels).find(([name]) => name === status)?.[1];
+
 /** Returns the status of an incident that users see. */
 export function getStatusName({ status, isMitigated, waitEndsAt, needsNoAction }: StatusFields): StatusName {
   if (isHealthyAgain(status) && isMitigated) return 'mitigated';
@@ -48,7 +52,8 @@ type PlanStatus =
   | ApprovalStatus
   | 'suggested'
   | 'mitigated'
-  | 'symptoms_ended';
+  | 'symptoms_ended'
+  | 'taken_back';
 
 /** The label of each status of a plan. */
 export const planLabels = {
@@ -71,6 +76,7 @@ export const planLabels = {
   read: label('read', 'info', 'The plan only read something, and the investigation continued with its output'),
   rolled_back: label('rolled back', 'warning', 'The fix was applied and then undone'),
   undone: label('fix undone', 'info', 'The plan undid an earlier fix'),
+  taken_back: label('undone later', 'stopped', 'The fix is no longer in effect, because a user had it undone'),
   failed: label('failed', 'error', 'The plan could not be completed, or did not end the failure'),
   refused: label('refused', 'error', 'The plan did not pass the safety check, the dry run or the policy'),
   stopped: label('stopped', 'stopped', 'The kill switch stopped the plan'),
@@ -84,16 +90,24 @@ export const planLabels = {
  * Returns the label of a remediation's outcome or, until it has one, of its progress.
  *
  * @param plan - Its current plan, without which a suggestion is only called waiting.
+ * @param others - The remediations of its incident. If one has undone the fix, the verdict on the fix no longer holds.
  */
 export function getPlanLabel(
-  { status, outcome, recovery }: Pick<Remediation, 'status' | 'outcome' | 'recovery'>,
+  { status, outcome, recovery, proposal }: Pick<Remediation, 'status' | 'outcome' | 'recovery'> & { proposal?: string },
   plan?: Parameters<typeof isSuggested>[0],
+  others: readonly Remediation[] = [],
 ) {
+  if (others.some((other) => hasUndone(other, proposal))) return planLabels.taken_back;
   if (outcome === 'pending' && status === 'waiting' && plan && isSuggested(plan)) return planLabels.suggested;
   if (outcome === 'pending' && status !== 'ended') return planLabels[status];
   if (outcome === 'kept' && recovery !== undefined) return planLabels.symptoms_ended;
   return planLabels[isHealthyAgain(outcome) && recovery === 'mitigated' ? recovery : outcome];
 }
+
+const hasUndone = ({ source, status, outcome }: Remediation, fix: string | undefined): boolean =>
+  source.type === 'undo' &&
+  source.proposal === fix &&
+  (outcome === 'undone' || (outcome === 'pending' && status === 'verifying'));
 
 /** The label of each verdict on a fix. */
 export const verdictLabels = {

@@ -1,8 +1,10 @@
 import type { HelpReport, MetricsReport, StrategyResult } from '../../contracts/api/analytics.ts';
+import { type LlmUsageReport } from '../../contracts/api/llm.ts';
 import type { Dataset } from '../../contracts/learning/episode.ts';
 import type { StrategyCounts } from '../../contracts/learning/strategy.ts';
 import { formatCount } from '../../text/text.ts';
 import { formatDuration } from '../common/time.ts';
+import { formatCost } from '../llm/cost.ts';
 
 const missing = '–';
 const trendSignificanceLevel = 0.05;
@@ -41,10 +43,19 @@ export function formatRecord({ successes, looksHealthy }: Successes, attempts: n
   return `${successes} of ${attempts} (${formatRate(successes / attempts)})${unconfirmed}`;
 }
 
-/** Formats a strategy's known results, such as `1 of 4 (25%), 2 mitigated`. */
-export const formatCounts = ({ successes, looksHealthy, mitigations, failures }: StrategyCounts): string =>
-  formatRecord({ successes, looksHealthy }, successes + mitigations + failures) +
-  (mitigations > 0 ? `, ${mitigations} mitigated` : '');
+/**
+ * Formats how often a strategy has helped, such as `3 of 4 (75%), of which 2 mitigated`. A mitigation counts, as it does
+ * among the incidents that Mendgate helped with.
+ */
+export function formatCounts({ successes, looksHealthy, mitigations, failures }: StrategyCounts): string {
+  const helped = successes + mitigations;
+  if (helped + failures === 0) return missing;
+  const partial = joinCounts([
+    [looksHealthy, 'looked healthy'],
+    [mitigations, 'mitigated'],
+  ]);
+  return `${helped} of ${helped + failures} (${formatRate(helped / (helped + failures))})${partial && `, of which ${partial}`}`;
+}
 
 const formatPoints = (change: number | null): string =>
   change === null ? missing : `${change > 0 ? '+' : ''}${(change * 100).toFixed(1)} points`;
@@ -82,6 +93,12 @@ export function listHelpMetrics({ incidents, isTruncated, helped, runByUser, res
     ['Not helped with', String(incidents - helped - results.inProgress), others],
     ['In progress', String(results.inProgress), ''],
   ];
+}
+
+/** Lists what the LLM has cost, if it was called. */
+export function listCostMetrics({ usage: { total }, days }: LlmUsageReport): KeyMetric[] {
+  const note = `${formatCount(total.calls, 'call')} in ${formatCount(days.length, 'day')}, estimated from prices`;
+  return total.calls === 0 ? [] : [['LLM cost', formatCost(total), note]];
 }
 
 /** Lists whether fixes work, how fast, and whether they last. */

@@ -5,7 +5,7 @@ import { alertSources } from '../../../src/contracts/alerts/sources.ts';
 import { Problem } from '../../../src/contracts/common/errors.ts';
 import { formatApprovalName } from '../../../src/core/approvals/requests.ts';
 import { buildWebhookHeaders } from '../../../src/core/platform/access/auth/webhooks.ts';
-import { addSamples, recordDemoChanges } from '../../../src/runtime/local/demo/run.ts';
+import { addSamples, recordDemoChanges, recordDemoReleases } from '../../../src/runtime/local/demo/run.ts';
 import { startHttpServer } from '../../../src/runtime/local/http/server.ts';
 import type { PendingRequest } from './pending-approvals.ts';
 import {
@@ -60,6 +60,7 @@ export async function startTestServer(options: TestServerOptions = {}): Promise<
       }),
     addRunbook: (path) => addSamples(server.ports, path, server.drain),
     recordChanges: () => recordDemoChanges(server.ports),
+    recordReleases: (releases) => recordDemoReleases(server.ports, releases),
     wait: async (seconds) => server.advance(seconds),
   });
   const metrics = server.telemetry && { telemetry: server.telemetry, isExposed: false };

@@ -1,4 +1,5 @@
 import type { WorkloadHealth } from '../../../contracts/changes/history.ts';
+import { addSeconds, type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { asRecord } from '../state/parse.ts';
 
@@ -21,6 +22,18 @@ export function getHealth(object: KubeObject): WorkloadHealth | undefined {
   const strategy = asRecord(spec.updateStrategy);
   const isHeldBack = strategy.type === 'OnDelete' || Number(asRecord(strategy.rollingUpdate).partition) > 0;
   return total > desired || (updated < desired && !isHeldBack) ? 'updating' : 'healthy';
+}
+
+/** The kubelet resets the backoff of a container that has run for this long. Until then, it may be between two crashes. */
+const steadySeconds = 600;
+
+/** Returns from when a workload that has become available again counts as healthy. A new one counts at once. */
+export function findSteadyTime({ metadata, status }: KubeObject): Instant | undefined {
+  const available = [asRecord(status).conditions].flat().find((item) => asRecord(item).type === 'Available');
+  const since = parseInstant(String(asRecord(available).lastTransitionTime));
+  const createdAt = parseInstant(metadata.creationTimestamp);
+  if (since === undefined || createdAt === undefined || since < addSeconds(createdAt, steadySeconds)) return undefined;
+  return addSeconds(since, steadySeconds);
 }
 
 /** Whether a workload depends on an object. Returns undefined for a kind that can affect any workload. */

@@ -1,5 +1,6 @@
 import pMap from 'p-map';
 import type { Change } from '../../../contracts/changes/change.ts';
+import { isOwnManager } from '../../../contracts/changes/change.ts';
 import type { Baseline, ChangeCount, HistoryGap, ObjectVersions } from '../../../contracts/changes/history.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { addSeconds, type Instant, parseInstant } from '../../../contracts/common/time.ts';
@@ -15,7 +16,7 @@ import { deleteItem, type Stored, schemas, upsertItem } from '../../platform/sto
 import { countBytes } from '../changes/mask-state.ts';
 import { findCreator, findEdits, findRevision } from './authors.ts';
 import { compareBaselines, createBaseline, type RedactionOptions } from './baseline.ts';
-import { getHealth, isUsedBy } from './health.ts';
+import { findSteadyTime, getHealth, isUsedBy } from './health.ts';
 import { createChangeItem, createGapItem, type HistoryRef } from './list-changes.ts';
 import { getVersion, hasHealth, isListedInFull, isRecorded, type RecordedType } from './recorded-types.ts';
 
@@ -201,7 +202,9 @@ async function prepareUpdate(
   notBefore: Instant,
 ): Promise<Update> {
   const { type, namespace, name } = subject;
-  const entry = { name, version: getVersion(type, live), health: hasHealth(type) ? getHealth(live) : undefined };
+  const health = hasHealth(type) ? getHealth(live) : undefined;
+  const steadyAt = [findSteadyTime(live)].find((at = '') => health === 'healthy' && at > context.startedAt);
+  const entry = { name, version: getVersion(type, live), health, steadyAt };
   if (type.id === 'Job') return { name, entry, writes: [], weight: 0 };
   const stored = await loadBaseline(context, namespace, type.id, name);
   if (!isRecorded(type, live)) return { name, entry, writes: stored ? [deleteItem(stored)] : [], weight: 0 };
@@ -281,6 +284,8 @@ async function describeUpdate(
     ({ at, ...edit }): Change => ({
       ...common,
       ...edit,
+      // Mendgate changes what fails. Pods can be ready between two crashes, or while their requests fail.
+      ...(common.wasHealthy && isOwnManager(edit.by) && { wasHealthy: undefined }),
       ...(at ? { at } : { at: now, notBefore }),
       message: summarizeDiff(edit.diff),
     }),
@@ -336,16 +341,20 @@ async function findHealthBefore(
   { type, namespace, entry }: Subject,
   state: KubeObject,
 ): Promise<Pick<Change, 'wasHealthy'>> {
-  if (hasHealth(type))
-    return entry?.health === undefined || entry.health === 'updating' ? {} : { wasHealthy: entry.health === 'healthy' };
+  const isUnsteady = ({ steadyAt = '' }: Entry) => steadyAt > context.startedAt;
+  if (hasHealth(type)) {
+    const isUnknown = entry?.health === undefined || entry.health === 'updating' || isUnsteady(entry);
+    return isUnknown ? {} : { wasHealthy: entry.health === 'healthy' };
+  }
   const workloads = (context.previous.get(namespace) ?? [])
     .filter(({ value }) => value.type !== 'Job')
-    .flatMap(({ value }) => value.objects.flatMap(({ name, health }) => (health ? [{ ...value, name, health }] : [])));
-  const unhealthy = workloads.filter(({ health }) => health === 'unhealthy');
+    .flatMap(({ value }) => value.objects.flatMap((item) => (item.health ? [{ ...item, type: value.type }] : [])));
+  const unhealthy = workloads.filter((item) => item.health === 'unhealthy' || isUnsteady(item));
   if (workloads.length === 0 || unhealthy.length > maxUnhealthyWorkloads) return {};
   const uses = await pMap(unhealthy, async (workload) => {
     const baseline = await loadBaseline(context, namespace, workload.type, workload.name);
-    return baseline && isUsedBy(state, baseline.value.state);
+    const isUsed = baseline && isUsedBy(state, baseline.value.state);
+    return isUsed && isUnsteady(workload) ? undefined : isUsed;
   });
   if (uses.includes(true)) return { wasHealthy: false };
   return uses.includes(undefined) ? {} : { wasHealthy: true };

@@ -27,7 +27,7 @@ export function startRollbackVerification(fix: Verification, startedAt: Instant)
  * @param canQuote - Whether the text may include the measurements, which can quote logs.
  */
 export function describeRollbackResult(
-  { verdict, message }: Verification,
+  { verdict, message, indicators }: Verification,
   fix: Verification | undefined,
   canQuote = true,
 ): string {
@@ -36,7 +36,10 @@ export function describeRollbackResult(
   const details = canQuote && verdict !== 'pending' ? ` ${message}` : '';
   if (verdict !== 'still_failing' && verdict !== 'worse')
     return `Whether that restored the service is not known.${details}`;
-  if (fix !== undefined && haveSymptomsEnded(fix)) return 'The service is failing again without the fix.';
+  const worse = verdict === 'worse' ? 'That made things worse. ' : '';
+  if ((fix !== undefined && haveSymptomsEnded(fix)) || wasWorking(indicators))
+    return `${worse}The service is failing again without the fix.`;
+  if (verdict === 'worse') return `That made things worse.${details}`;
   const hadFault = fix?.indicators.some(
     ({ relation, measurements }) => relation === 'affected' && selectBefore(measurements).some(isBad),
   );
@@ -44,4 +47,12 @@ export function describeRollbackResult(
   return hadFault
     ? 'That did not restore the service, which already failed before the fix.'
     : `That did not restore the service.${details}`;
+}
+
+/** Whether everything that was measured of the service was good just before a change. */
+function wasWorking(indicators: Verification['indicators']): boolean {
+  const latest = indicators
+    .filter(({ relation, kind }) => relation === 'affected' && kind !== 'alert')
+    .flatMap(({ measurements }) => selectBefore(measurements).findLast(isConclusive) ?? []);
+  return latest.length > 0 && !latest.some(isBad);
 }

@@ -12,10 +12,17 @@ import { formatAwsLocation, formatResource } from '../../../views/common/resourc
 import { describeRunners } from '../../../views/decision/runners.ts';
 import { formatCitedLine } from '../../../views/diagnosis/evidence.ts';
 import { getFixNote } from '../../../views/incidents/fix-report.ts';
-import { attemptLabels, findVerdictLabel, getStatusName, incidentLabels } from '../../../views/incidents/lifecycle.ts';
+import {
+  attemptLabels,
+  findStatusLabel,
+  findVerdictLabel,
+  getStatusName,
+  incidentLabels,
+} from '../../../views/incidents/lifecycle.ts';
 import { formatIncidentTitle } from '../../../views/incidents/overview.ts';
 import { formatRate, formatSeconds } from '../../../views/learning/format.ts';
 import { opinionLabel } from '../../../views/llm/opinion.ts';
+import { listMeasurementRows } from '../../../views/remediation/measurement-rows.ts';
 import { getFixTitle } from '../fix-title.ts';
 import { getCauseTitle } from './titles.ts';
 
@@ -121,12 +128,14 @@ function formatDiff(diff: string): string {
 const formatTime = (at: Instant): string => at.slice(0, 19).replace('T', ' ');
 
 function describeSummary({ incident, summary }: IncidentDetails, durations: IncidentDurations): string[] {
+  // The verdict on a fix is stated once, with its plan.
+  const reason = isHealthyAgain(incident.status) ? '' : ` (${incident.reason})`;
   const end = incident.status === 'looks_healthy' ? 'To looking healthy' : 'To recovery';
   const { triageSeconds, diagnosisSeconds, proposalSeconds, acceptanceSeconds, recoverySeconds } = durations;
   return [
     summary ? `${escapeText(summary.text)} _(${opinionLabel})_` : '',
     formatList([
-      `Status: ${incidentLabels[getStatusName(incident)].name} (${incident.reason})`,
+      `Status: ${incidentLabels[getStatusName(incident)].name}${reason}`,
       `Severity: ${incident.correction?.severity ?? incident.triage?.severity ?? 'not triaged'}`,
       `Location: ${formatAwsLocation(incident.resource) ?? (incident.cluster ? `cluster ${incident.cluster}` : 'outside Kubernetes, or unknown')}`,
       `First alert: ${formatTime(durations.receivedAt)} UTC, from ${incident.source}`,
@@ -138,15 +147,28 @@ function describeSummary({ incident, summary }: IncidentDetails, durations: Inci
   ];
 }
 
-function describeImpact({ findings, alerts }: IncidentDetails): string[] {
+function describeImpact(details: IncidentDetails): string[] {
+  const { findings, alerts } = details;
   const resources = findings.flatMap(({ analysis, affected = [] }) => [analysis.object, ...affected]);
   return [
     formatList([
+      ...listMeasuredFailures(details),
       ...resources.map((resource) => `Affected: ${formatResource(resource)}`),
       ...alerts.map(({ alert }) => `Alert: ${alert.title}`),
     ]),
     '_To complete: the effect on users and on service level objectives._',
   ];
+}
+
+/** Lists what failed before the first fix. If no fix has run, that is what the latest reading shows. */
+function listMeasuredFailures({ verifications = {}, reading }: IncidentDetails): string[] {
+  const [first] = Object.values(verifications).sort((a, b) => secondsBetween(b.startedAt, a.startedAt));
+  if (first === undefined) return reading?.text ? [`Measured at ${formatTime(reading.at)} UTC: ${reading.text}`] : [];
+  // The alerts and the cause have their own entries.
+  const indicators = first.indicators.filter(({ kind }) => kind !== 'alert' && kind !== 'cause');
+  return listMeasurementRows({ ...first, indicators })
+    .filter(({ before, mark }) => before.is === 'bad' && mark !== 'control')
+    .map(({ name, before }) => `${name}, before the first fix: ${before.text}`);
 }
 
 function describeCauses({ incident, findings }: IncidentDetails): string[] {
@@ -193,7 +215,10 @@ function describeTimeline({ proposals }: IncidentDetails, log: readonly AuditEnt
   const rows = log.flatMap(({ at, event, actor, subject, detail }) => {
     const title = milestones[event];
     if (title === undefined) return [];
-    const { verdict, causes, action, assignee, reason, message } = detail;
+    const { verdict, causes, action, assignee, status } = detail;
+    // The plan's section has the text of its verdict, which also ends an incident that has recovered.
+    const isVerdict = event === 'verification_completed' || (event === 'incident_closed' && status !== 'closed');
+    const { reason, message } = isVerdict ? { reason: findStatusLabel(status)?.name, message: undefined } : detail;
     const result =
       event === 'verification_completed' || event === 'rollback_verified' ? findVerdictLabel(verdict)?.name : verdict;
     const plan =

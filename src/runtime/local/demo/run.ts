@@ -4,12 +4,15 @@ import { setTimeout } from 'node:timers/promises';
 import * as z from 'zod';
 import type { DemoCluster } from '../../../adapters/demo/index.ts';
 import { createDemoMonitor, type DemoMonitor } from '../../../adapters/demo/monitor.ts';
+import { type PastRelease } from '../../../adapters/demo/seed.ts';
 import { writePrivateFile } from '../../../adapters/filesystem/private-file.ts';
 import { systemClock } from '../../../adapters/shared/system-clock.ts';
 import { DemoScenario } from '../../../contracts/api/demo.ts';
 import { parseTrustedJson } from '../../../contracts/common/json.ts';
 import { simulatedClusterId } from '../../../contracts/deployment/simulation.ts';
 import { isSampleDocument, sampleMetadata } from '../../../contracts/knowledge/document.ts';
+import { compareBaselines, createBaseline } from '../../../core/evidence/history/baseline.ts';
+import { createChangeItem } from '../../../core/evidence/history/list-changes.ts';
 import { recordCluster } from '../../../core/evidence/history/record-cluster.ts';
 import { hasOwnDocuments, requestRemoval, scanDocuments } from '../../../core/knowledge/documents.ts';
 import { isSimulatedIncident } from '../../../core/learning/fixes.ts';
@@ -17,6 +20,7 @@ import type { Ports } from '../../../core/platform/ports/ports.ts';
 import { indexes, keys } from '../../../core/platform/store/keys.ts';
 import { loadItem } from '../../../core/platform/store/read.ts';
 import { schemas } from '../../../core/platform/store/schemas.ts';
+import { summarizeDiff } from '../../../views/changes/change.ts';
 import { defaultTenant } from '../bootstrap.ts';
 import { addFiles, findFiles } from '../knowledge-client.ts';
 import { createInProcessClient } from '../offline-knowledge.ts';
@@ -76,6 +80,20 @@ export async function recordDemoChanges(ports: Ports): Promise<void> {
   }
 }
 
+/** Adds the releases that caused an outage to the change history, as a recorder that had been running would have. */
+export async function recordDemoReleases({ store, settings, clusters }: Ports, releases: PastRelease[]): Promise<void> {
+  const ref = { tenant: defaultTenant, cluster: simulatedClusterId };
+  const key = await (await clusters.open(ref.cluster, 'reader')).getRedactionKey?.();
+  if (key === undefined || !(await settings.read(ref.tenant, 'history')).value.enabled) return;
+  const redaction = { key, ignoredAnnotations: [] };
+  for (const { at, by, before, after } of releases) {
+    const { diff } = compareBaselines(createBaseline(before, redaction), createBaseline(after, redaction), key);
+    const { name, namespace } = after.metadata;
+    const change = { at, by, object: { kind: after.kind, namespace, name }, diff, message: summarizeDiff(diff) };
+    await store.write([createChangeItem(ref, name, { ...change, type: 'updated', wasHealthy: true })]);
+  }
+}
+
 /** Creates a monitor that posts to the webhooks of the server that uses the data directory. */
 export function openDemoMonitor(demo: DemoCluster, data: string, getPorts: () => Ports): DemoMonitor {
   const file = join(data, 'demo-alerts.json');
@@ -85,6 +103,7 @@ export function openDemoMonitor(demo: DemoCluster, data: string, getPorts: () =>
     send: (payload, source) => sendAlertPayload({ data, source, bytes: Buffer.from(JSON.stringify(payload)) }),
     addRunbook: (path) => addSamples(getPorts(), path),
     recordChanges: () => recordDemoChanges(getPorts()),
+    recordReleases: (releases) => recordDemoReleases(getPorts(), releases),
     wait: (seconds) => setTimeout(seconds * 1000),
     firing: existsSync(file) ? StoredAlerts.parse(parseTrustedJson(readFileSync(file, 'utf8'))) : {},
     save: (firing) => writePrivateFile(file, JSON.stringify(firing)),

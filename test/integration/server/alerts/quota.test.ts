@@ -5,7 +5,7 @@ import { buildAlertmanagerPayload, expectProblem, startTestServer } from '../../
 const startWithSmallDisk = () =>
   startTestServer({
     usersWithEmail: ['owner'],
-    wrapPorts: (ports) => ({ ...ports, site: { ...ports.site, getFreeBytes: () => 65 * 1024 ** 2 } }),
+    wrapPorts: (ports) => ({ ...ports, site: { ...ports.site, getFreeBytes: () => 2 * 1024 ** 2 } }),
   });
 const buildPayload = (deployment: string) => buildAlertmanagerPayload({ namespace: 'shop', deployment });
 
@@ -36,4 +36,16 @@ test('unreadable deliveries count, and revoking the secret resets the quota', as
 
   const { body } = await server.send('POST', '/api/v1/webhooks/alertmanager/secret?revoke=true', { as: 'owner' });
   expect(await send({ authorization: `Bearer ${body.secret}` })).toBe(400);
+});
+
+test('a small volume takes alerts, and a refusal names the disk as its cause', async () => {
+  const disk = { free: 20 * 1024 ** 2 };
+  const server = await startTestServer({
+    wrapPorts: (ports) => ({ ...ports, site: { ...ports.site, getFreeBytes: () => disk.free } }),
+  });
+  expect((await server.deliver(buildPayload('cart'))).status).toBe(202);
+  disk.free = 2 * 1024 ** 2;
+  const problem = expectProblem(await server.deliver(buildPayload('web')), 429, 'Throttled');
+  expect(problem.detail).toContain('the disk has only 2 MiB free');
+  expect(problem.hint).not.toContain('Check the sender');
 });

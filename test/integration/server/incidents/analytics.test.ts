@@ -158,6 +158,8 @@ test('a postmortem has the cause, fix and durations, and quoted text cannot add 
   });
   const html = await marked(await run('incidents', 'postmortem', request.incident));
   expect(html).toMatch(/Root cause.*OOMKilled.*Outcome: recovered.*language-diff.*Decision \(ada\).*\| last<\/td>/s);
+  expect(html).toMatch(/Impact.*before the first fix: \d+ % of .* (failed|unhealthy).*Root cause/s);
+  expect(html.split(await marked.parseInline((await server.incident()).reason))).toHaveLength(2);
   expect(html).not.toMatch(/<img|<script|not resolved/);
   expect(html).not.toMatch(/workload\.set-resources|pod\.memory-limit-exceeded/);
   expect((await get('analytics/patterns?dataset=demo')).library).toMatchObject([
@@ -166,4 +168,12 @@ test('a postmortem has the cause, fix and durations, and quoted text cannot add 
       latestIncidents: [{ id: request.incident, title: expect.stringContaining('OOMKilled') }],
     },
   ]);
+});
+
+test('the CLI says who has acknowledged an incident that is assigned to someone else', async () => {
+  const { server, run } = await setUp();
+  const { incident } = await server.openApprovalRequest();
+  for (const body of [{ command: 'acknowledge' }, { command: 'assign', assignee: 'bob' }])
+    await server.send('POST', `/api/v1/incidents/${incident}/commands`, { as: 'ada', body });
+  expect(await run('incidents', 'show', incident)).toContain('bob (acknowledged by ada)');
 });

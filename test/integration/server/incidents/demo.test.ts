@@ -180,6 +180,8 @@ test('a rollback that leaves the blamed change is shown as a mitigation, and doe
     items: [{ status: 'looks_healthy', isMitigated: true }],
   });
   expect(await read('incidents?status=looks_healthy')).toMatchObject({ items: [] });
+  const closing = (await server.log(first.incident)).findLast(({ event }) => event === 'remediation_closed');
+  expect(closing?.detail.outcome).toBe('mitigated');
   expect(formatIncident(details, 'mendgate')).not.toMatch(/recovered:|manifests/);
   expect(formatWholeIncident(details, 'mendgate').match(/^ +Evidence /gm)).toHaveLength(1);
   expect(details.overview.next.text).toContain('ConfigMap checkout-config stays in place');

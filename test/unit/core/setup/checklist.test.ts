@@ -22,7 +22,7 @@ test.for<[Partial<SetupFacts>, string[]]>([
   [{ hasEmail: true }, []],
   [{ recipients: 2 }, []],
   [{ hasEmail: true, recipients: 1 }, ['channel']],
-  [{ channels: ['ops'], hasModel: true }, ['channel', 'model']],
+  [{ channels: [{ name: 'ops' }], hasModel: true }, ['channel', 'model']],
   [{ awsRegions: ['eu-west-1'], receivesAlarms: true }, ['target', 'alert-source', 'measure']],
   [{ awsRegions: ['eu-west-1'], clusters: ['prod'] }, ['target']],
   [{ hasSuccessCriteria: true }, ['measure']],
@@ -74,5 +74,5 @@ test.for<[string, SetupFacts['site'], string, string]>([
 test('a test alert is offered once the required items are done', () => {
   const facts = { ...nothing, clusters: ['prod'], webhooks: ['alerts'] };
   expect(buildChecklist(facts).testWebhook).toBeUndefined();
-  expect(buildChecklist({ ...facts, channels: ['ops'] }).testWebhook).toBe('alerts');
+  expect(buildChecklist({ ...facts, channels: [{ name: 'ops' }] }).testWebhook).toBe('alerts');
 });

@@ -79,6 +79,21 @@ describe('changes', () => {
   });
 
   test.each([
+    [30, undefined],
+    [3600, true],
+  ])('a workload that became available again %i seconds ago was healthy: %s', async (seconds, wasHealthy) => {
+    const { put, record, list, state } = await recordConfig({ a: '1' });
+    const { spec, status } = deployment(1);
+    const conditions = [{ type: 'Available', status: 'True', lastTransitionTime: addSeconds(state.now, -seconds) }];
+    const metadata = { creationTimestamp: addSeconds(start, -86_400) };
+    for (const replicas of [1, 2]) {
+      put('Deployment', 'shop/cart', { spec: { ...spec, replicas }, status: { ...status, conditions } }, metadata);
+      await record();
+    }
+    expect((await list('shop')).changes.map((change) => change.wasHealthy)).toEqual([wasHealthy]);
+  });
+
+  test.each([
     ['helm', { 'meta.helm.sh/release-name': 'shop' }, 'Helm (release shop), chart shop-1.2.0'],
     ['argocd-controller', { 'argocd.argoproj.io/tracking-id': 'shop:x' }, 'Argo CD (shop), revision 4f2a9c1'],
     ['kubectl-edit', { 'argocd.argoproj.io/tracking-id': 'shop:x' }, undefined],
