@@ -131,6 +131,8 @@ async function run(cases: readonly Case[]): Promise<void> {
   );
   // Mendgate gets a minute to record the first settings.
   await Promise.all([warm, setTimeout(60_000)]);
+  if (!running.some(({ trial }) => trial.orders.some(({ isComplete }) => isComplete)))
+    throw new Error(`No order was completed before the faults. See the emulator's log in ${servers}.`);
   await fetch(`${endpoint}/backfill`, { method: 'POST' });
   log('The releases begin');
   const stalls = cleanups.use(watchStalls(endpoint));

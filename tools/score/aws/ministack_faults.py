@@ -88,13 +88,13 @@ def run_handler(run, func, event, request_id):
 
 
 @wrap(lambda_svc, "_execute_function")
-def count_invocation(execute, func, event):
+def count_invocation(execute, func, *args):
     name, version, start = func["config"]["FunctionName"], func["config"]["Version"], time.time()
     aliases = [
         alias for alias, value in lambda_svc._functions[name]["aliases"].items() if value["FunctionVersion"] == version
     ]
     running = lambda_svc._inflight.get(lambda_svc._inflight_key(func["config"]), 0) + 1
-    result = execute(func, event)
+    result = execute(func, *args)
     values = (
         {"Throttles": 1}
         if result.get("throttle")
