@@ -7,6 +7,7 @@ import { isSameTarget } from '../../evidence/format.ts';
 import { dependencyErrorKinds } from '../../evidence/graph/errors.ts';
 import { hasKind } from '../../evidence/logs/error-kinds.ts';
 import { findMention, hasGrown, hasWord, isNamedInPart, type Mention, toWords } from '../changes/field-weight.ts';
+import { countsOwnErrors } from '../graph/aws.ts';
 import { type Component, findFailedCall, isReported, listMainErrors } from '../graph/component.ts';
 import { isWorkload } from '../graph/workload.ts';
 import { isSymptomOnly } from '../hypothesis.ts';
@@ -95,7 +96,9 @@ const getsLessWork = ({ component, examination: { source } }: Candidate): boolea
 /** Whether the changed resource itself shows a new fault, and its platform counts failures. Logs alone show none. */
 const failsWithChange = ({ component, field, examination: { path } }: Candidate): boolean =>
   field.weight > maxIdleWeight &&
-  (isReported(component) || component.errors.some(({ severity }) => severity === 'error')) &&
+  (isReported(component) ||
+    countsOwnErrors(component) ||
+    component.errors.some(({ severity }) => severity === 'error')) &&
   path.keys().some(({ health }) => health !== 'healthy');
 
 const isNewImage = ({ change, field }: Candidate): boolean => change.isTraceable && field.diff?.path.at(-1) === 'image';

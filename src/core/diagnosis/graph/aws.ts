@@ -238,6 +238,13 @@ function findCallee({ entry, matches }: LogPattern, callees: readonly AwsCompone
   return { address, component, products: [] };
 }
 
+/** Whether AWS counts more failures of a program itself: the errors of a function, or the 5xx answers of a service's tasks. */
+export function countsOwnErrors(component: Component): boolean {
+  if (!isAwsComponent(component) || !runsCode(component.view)) return false;
+  const groups = component.callers.filter(({ resource }) => resource.kind === awsKinds.targetGroup);
+  return [component, ...groups].flatMap(listSymptoms).some(({ role }) => role === 'errors');
+}
+
 /** Whether a resource refuses more requests than usual because of a limit. */
 export const isThrottled = ({ signals }: AwsComponent): boolean =>
   signals.some(({ role, isWorse }) => isWorse && role === 'throttles');
