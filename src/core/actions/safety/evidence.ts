@@ -19,7 +19,7 @@ const podKinds: Kind[] = [
 ];
 const workloadKinds: Kind[] = [...podKinds, 'HorizontalPodAutoscaler', 'LimitRange', 'ResourceQuota', 'Job'];
 
-/** What shows the dependencies of a workload and their pods, and whether its replicas share a volume. */
+/** What shows the dependencies of a workload and their pods, the room for its replicas, and whether they share a volume. */
 export const dependencyKinds: Kind[] = [
   'Deployment',
   'ReplicaSet',
@@ -27,6 +27,8 @@ export const dependencyKinds: Kind[] = [
   'ControllerRevision',
   'ConfigMap',
   'PersistentVolumeClaim',
+  'Node',
+  'ResourceQuota',
 ];
 
 /** Whether the parameters of a call, or the changes of a step, can set a replica count. */

@@ -13,6 +13,7 @@ import { answerWith, buildFinding, scriptAgent } from '../../../support/llm/agen
 import { startScriptedServer } from '../../../support/llm/scripted-server.ts';
 import { buildNode, describeInstance, startedAt, startGraph } from '../../../support/server/graph.ts';
 import { administer, shop } from '../../../support/server/tenancy.ts';
+import { propose } from '../../../support/submitted-plans.ts';
 
 const host = `orders.c9akciq32xyz.${region}.rds.amazonaws.com`;
 const refused = `FATAL: could not connect to ${host}:5432: connection refused`;
@@ -213,6 +214,20 @@ describe('failing pods', () => {
     const [action] = diagnosis?.findings.find(({ origin }) => origin === 'llm')?.actions ?? [];
     expect(action?.needsConfirmation === true).toBe(!isLinked);
   });
+});
+
+test('a submitted plan for more replicas is checked against the connections of their DB instance', async () => {
+  const DBParameterGroup = { DBParameterGroupName: 'default.postgres16', ParameterApplyStatus: 'in-sync' };
+  const server = await start({
+    operations: createDatabase({ DBParameterGroups: { DBParameterGroup } }),
+    metric: (name) => (name === 'DatabaseConnections' ? 500 : undefined),
+    log: 'ready',
+  });
+  const body = { cluster: 'demo', namespace: 'shop', proposals: [propose('workload.scale', 'cart', { replicas: 4 })] };
+  const { incident } = (await server.send('POST', '/api/v1/proposals', { as: 'owner', body })).body;
+  await server.investigate();
+  const details = await server.send('GET', `/api/v1/incidents/${incident}`, { as: 'owner' });
+  expect(JSON.stringify(details.body.proposals)).toContain('orders has room for only 3 of the 4 replicas of cart');
 });
 
 test('a node that is not ready leads to its instance and Auto Scaling group', async () => {

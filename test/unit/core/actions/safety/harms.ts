@@ -1089,6 +1089,35 @@ export const harms: Harm[] = [
     ],
   ),
   [
+    'saturation',
+    'warning',
+    'adds more replicas than the nodes have room for',
+    (name, bad) => ({ objects: workload(name, [{ ...serving, container: memory('2Gi') }]), ...scale(bad ? 7 : 6) }),
+  ],
+  [
+    'saturation',
+    'warning',
+    'makes the pods so large that only some of them fit on the nodes',
+    (name, bad) => ({
+      objects: workload(name, [{ ...serving, container: memory('1Gi') }], { spec: { replicas: 4 } }),
+      ...setMemory(bad ? '3Gi' : '2Gi'),
+    }),
+  ],
+  [
+    'saturation',
+    'warning',
+    'lets an autoscaler add more replicas than the quota allows',
+    (name, bad) => ({
+      objects: [
+        autoscaler(name),
+        ...workload(name, [serving]),
+        object('ResourceQuota', 'team', { spec: {}, status: { hard: { pods: bad ? '3' : '4' }, used: { pods: '2' } } }),
+      ],
+      action: 'autoscaler.update',
+      params: { maxReplicas: 4 },
+    }),
+  ],
+  [
     'migration',
     'warning',
     'suspends a migration',

@@ -3,11 +3,13 @@ import { describe, expect, test } from 'vitest';
 import { MendgateError } from '../../../../../src/contracts/common/errors.ts';
 import type { SourcedCall } from '../../../../../src/contracts/remediation/plan.ts';
 import { SafetyRuleId } from '../../../../../src/contracts/remediation/safety.ts';
+import { listKnown } from '../../../../../src/core/actions/edit.ts';
 import { checkSafety, safetyRules } from '../../../../../src/core/actions/safety/check-safety.ts';
 import { diffObjects } from '../../../../../src/core/evidence/changes/diff.ts';
 import { createEmptyAnalysis } from '../../../../../src/core/planning/build-plan.ts';
 import { fetchPlanningState } from '../../../../../src/core/planning/live-state.ts';
 import type { Cluster } from '../../../../../src/core/platform/ports/cluster.ts';
+import type { EvidenceClient } from '../../../../../src/core/platform/ports/evidence-sources.ts';
 import { type Harm, harms } from './harms.ts';
 import { object, type Release, type Scenario, toInput, toTarget, workload } from './world.ts';
 
@@ -69,7 +71,7 @@ test.each(harms.filter(([rule, , text]) => rule === 'saturation' && !text.includ
     const input = toInput(scenario);
     if (typeof input === 'string') throw new Error(input);
     const client: Pick<Cluster, 'list' | 'logs'> = {
-      list: async (kind) => scenario.objects.filter((item) => item.kind === kind),
+      list: async (kind, namespace) => listKnown(input.cluster, kind, namespace),
       logs: async ({ pod }) => scenario.logs?.[pod],
     };
     const analysis = createEmptyAnalysis(input.plan.target, { id: 'external', title: 'Submitted' });
@@ -78,6 +80,35 @@ test.each(harms.filter(([rule, , text]) => rule === 'saturation' && !text.includ
     expect(checkSafety({ ...input, cluster }).warnings).toContainEqual(expect.objectContaining({ rule: 'saturation' }));
   },
 );
+
+test.each([
+  [60, ['db.example has room for only 3 of the 4 replicas of web: 70 of 100 connections are in use.']],
+  [20, []],
+])('planning reads the connections of a database, of which a workload that is scaled has %i', async (own, warnings) => {
+  const container = { env: [{ name: 'DATABASE_URL', value: 'postgres://db.example:5432/shop' }] };
+  const objects = workload('web', [{ container, pods: ['ready', 'ready'] }]);
+  const input = toInput({ objects, action: 'workload.scale', params: { replicas: 4 } });
+  if (typeof input === 'string') throw new Error(input);
+  const client: Pick<Cluster, 'list' | 'logs'> = {
+    list: async (kind) => objects.filter((item) => item.kind === kind),
+    logs: async () => '',
+  };
+  const clients = [{ address: '10.0.0.1', connections: own, idle: 0, seconds: 1 }];
+  const source: Partial<EvidenceClient> = {
+    database: { engine: 'postgres', host: 'db.example' },
+    readDatabase: async () => ({
+      is: 'read',
+      limits: [{ used: 70, max: 100 }],
+      clients,
+      sessions: [],
+      omittedSessions: 0,
+    }),
+  };
+  const analysis = createEmptyAnalysis(input.plan.target, { id: 'external', title: 'Submitted' });
+  const findings = [{ analysis, actions: [{ ...input.plan.action, source: 'submitter' } as SourcedCall] }];
+  const cluster = await fetchPlanningState(client as Cluster, findings, input.cluster.at, [source as EvidenceClient]);
+  expect(checkSafety({ ...input, cluster }, selectRules()).warnings.map(({ message }) => message)).toEqual(warnings);
+});
 
 test('planning reads the revisions of a restarted consumer, as the check before the execution does', async () => {
   const container = { envFrom: [{ configMapRef: { name: 'settings' } }] };
