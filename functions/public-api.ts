@@ -1,7 +1,7 @@
 import { linkHandlers } from '../src/core/routes/links.ts';
 import { configHandlers, healthHandlers, openApiHandlers } from '../src/core/routes/system.ts';
 import { createRouteHandler } from '../src/runtime/aws/handlers/http.ts';
-import { store } from '../src/runtime/aws/ports/dynamodb.ts';
+import { settings, store } from '../src/runtime/aws/ports/dynamodb.ts';
 import { secrets } from '../src/runtime/aws/ports/secrets.ts';
 import { clock, site } from '../src/runtime/aws/ports/system.ts';
 
@@ -11,4 +11,5 @@ export const handler = createRouteHandler([healthHandlers, openApiHandlers, conf
   site,
   clock,
   secrets,
+  settings,
 });

@@ -8,7 +8,6 @@ import { LazyDetails } from '../components/section.tsx';
 import { DecisionButtons } from '../plan/decision-buttons.tsx';
 import { PlanDetails } from '../plan/plan-view.tsx';
 import { RequestView } from '../plan/request-view.tsx';
-import { isBarredAuthor } from '../view-models/approvals.ts';
 
 interface ApprovalPanelProps {
   approvalRequest: ApprovalDetails;
@@ -19,9 +18,7 @@ interface ApprovalPanelProps {
 /** Shows an open request: its fix, its answers and its details. */
 export function ApprovalPanel({ approvalRequest, children }: ApprovalPanelProps): ReactNode {
   const me = useCurrentUser();
-  const { blocker, userSteps } = approvalRequest;
-  const isAuthor = isBarredAuthor(approvalRequest, me.id);
-  const hasApproved = approvalRequest.approvals.includes(me.id);
+  const { userSteps } = approvalRequest;
   return (
     <section className="mg-approval" aria-label={userSteps ? 'Steps to run' : 'Pending approval'}>
       <PlanChangedAlert planHash={approvalRequest.planHash} />
@@ -34,19 +31,7 @@ export function ApprovalPanel({ approvalRequest, children }: ApprovalPanelProps)
         {!canApprove(me) ? (
           <Box color="text-body-secondary">Only approvers and owners can act on a plan.</Box>
         ) : (
-          <>
-            {isAuthor && !blocker && !userSteps && (
-              <Box color="text-body-secondary">
-                You {approvalRequest.askedBy ? 'asked for' : 'submitted'} this plan, so another user must approve it.
-              </Box>
-            )}
-            {hasApproved && (
-              <Box color="text-body-secondary">
-                You approved this plan. While it needs another approval, you can still reject it.
-              </Box>
-            )}
-            <DecisionButtons approvalRequest={approvalRequest} hideApprove={hasApproved || isAuthor} canEdit />
-          </>
+          <DecisionButtons approvalRequest={approvalRequest} canEdit />
         )}
         <RequestDetails approvalRequest={approvalRequest}>{children}</RequestDetails>
       </div>

@@ -7,6 +7,7 @@ import Textarea from '@cloudscape-design/components/textarea';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { type ApprovalDetails, isDecidableInBulk } from '../../src/contracts/api/approvals.ts';
+import { getExpectedStart } from '../../src/shared/remediation/request.ts';
 import { api, toApiError } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
@@ -23,10 +24,13 @@ type BulkVerdict = 'approved' | 'rejected';
 export function BulkDecisionButtons({ requests: pending }: { requests: readonly ApprovalDetails[] }): ReactNode {
   const [dialog, setDialog] = useState<{ verdict: BulkVerdict; requests: readonly ApprovalDetails[] }>();
   const requests = pending.filter(isDecidableInBulk);
+  const approvable = requests.filter(({ refusals }) => refusals?.approved === undefined);
   if (requests.length === 0 && dialog === undefined) return null;
   return (
     <SpaceBetween direction="horizontal" size="xs">
-      <Button onClick={() => setDialog({ verdict: 'approved', requests })}>Approve all</Button>
+      {approvable.length > 0 && (
+        <Button onClick={() => setDialog({ verdict: 'approved', requests: approvable })}>Approve all</Button>
+      )}
       <Button onClick={() => setDialog({ verdict: 'rejected', requests })}>Reject all</Button>
       {dialog !== undefined && <BulkDecisionDialog {...dialog} onClose={() => setDialog(undefined)} />}
     </SpaceBetween>
@@ -69,7 +73,7 @@ function BulkDecisionDialog({ verdict, requests, onClose }: BulkDecisionDialogPr
       <SpaceBetween size="m">
         {verdict === 'approved' && (
           <Alert type="warning">
-            Each plan runs as soon as its preconditions are revalidated. Review every plan first.
+            Unless it says otherwise, each plan starts as soon as it has its approvals. Review every plan first.
           </Alert>
         )}
         <ul className="mg-plan-list">
@@ -103,7 +107,11 @@ async function submitBatch(
 ): Promise<BulkDecisionResult[]> {
   const titles = new Map(requests.map(({ name, plan }) => [name, toDisplayLine(plan.title, 120)]));
   const getTitle = (name: string) => titles.get(name) ?? name;
-  const approvalRequests = requests.map(({ name, planHash }) => ({ approvalRequest: name, planHash }));
+  const approvalRequests = requests.map((request) => ({
+    approvalRequest: request.name,
+    planHash: request.planHash,
+    expectedStart: getExpectedStart(request),
+  }));
   try {
     const { decided, skipped } = await api.call('submit-batch-decision', {
       params: { incident },

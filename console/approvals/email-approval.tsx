@@ -21,7 +21,7 @@ import { HeaderContext, NowAndWhy } from '../incident/header-parts.tsx';
 import { DecisionButtons } from '../plan/decision-buttons.tsx';
 import { RequestView } from '../plan/request-view.tsx';
 import { SignInButtons } from '../sign-in/sign-in-prompt.tsx';
-import { isBarredAuthor, listPendingApprovals } from '../view-models/approvals.ts';
+import { listPendingApprovals } from '../view-models/approvals.ts';
 import { formatTarget } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 import { ApprovalPanel, RequestDetails } from './approval-panel.tsx';
@@ -160,11 +160,7 @@ function Decision({ details, link, site, me }: EmailApprovalProps): ReactNode {
     );
   return (
     <SpaceBetween size="xs">
-      <DecisionButtons
-        approvalRequest={approvalRequest}
-        link={usedAt === null ? link : undefined}
-        hideApprove={isBarredAuthor(approvalRequest, me.id)}
-      />
+      <DecisionButtons approvalRequest={approvalRequest} link={usedAt === null ? link : undefined} />
       <Box color="text-body-secondary">Signed in as {toDisplayLine(me.id, 80)}.</Box>
     </SpaceBetween>
   );

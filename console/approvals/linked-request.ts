@@ -20,10 +20,12 @@ export function useLinkedRequest(
   const query = useQuery({
     queryKey: [...queryKeys.approvals, linked.name],
     queryFn: ({ signal }) => api.call('get-approval', { params: { approvalRequest: linked.name }, signal }),
-    enabled: needsSignIn && Boolean(me),
+    enabled: Boolean(me),
     refetchInterval: linkRefetchIntervalMs,
   });
-  if (!needsSignIn) return { approvalRequest: linked, isComplete: true, query };
+  // Only a signed-in user learns which answers would be refused for them.
+  const refusals = (me && query.data?.refusals) ?? linked.refusals;
+  if (!needsSignIn) return { approvalRequest: { ...linked, refusals }, isComplete: true, query };
   // The two responses arrive at different times. If either says that the request has ended, no command is offered.
   const own = me && query.data;
   if (own && (open || !isAsking(own))) return { approvalRequest: own, isComplete: true, query };

@@ -11,6 +11,7 @@ import {
 } from '../../src/contracts/api/approvals.ts';
 import { hasRawParams } from '../../src/contracts/changes/revert.ts';
 import { countComments } from '../../src/contracts/incidents/comments.ts';
+import { getExpectedStart, getReviewedFields } from '../../src/shared/remediation/request.ts';
 import { type Answer, listAnswers } from '../../src/views/decision/answers.ts';
 import { api, toApiError } from '../api/client.ts';
 import { useNotifications } from '../app/notifications.tsx';
@@ -44,19 +45,12 @@ export interface DecisionButtonsProps {
   approvalRequest: ApprovalDetails;
   /** The signed link token, if the user came from an email. */
   link?: string | undefined;
-  /** Set for a user who submitted the plan or has already approved it. */
-  hideApprove?: boolean;
   /** Offers editing. The page must then show the request that replaces this one. */
   canEdit?: boolean;
 }
 
 /** The answers to a request, each with its dialog. Submission is blocked if the plan changes. */
-export function DecisionButtons({
-  approvalRequest,
-  link,
-  hideApprove = false,
-  canEdit,
-}: DecisionButtonsProps): ReactNode {
+export function DecisionButtons({ approvalRequest, link, canEdit }: DecisionButtonsProps): ReactNode {
   const [dialog, setDialog] = useState<DecisionDraft>();
   const [isEditing, setEditing] = useState(false);
   const [reported, setReported] = useState<ApprovalDetails>();
@@ -70,8 +64,7 @@ export function DecisionButtons({
         idempotencyKey: draft.idempotencyKey,
         body: {
           ...toDecisionFields(draft.verdict),
-          planHash: draft.approvalRequest.planHash,
-          seenComments: countComments(draft.approvalRequest),
+          ...getReviewedFields(draft.approvalRequest),
           ...inputs,
           // The dialog submits an approval only once each change is confirmed.
           ...(draft.verdict === 'approved' && listUnconfirmed(draft.approvalRequest).length > 0 && { confirm: true }),
@@ -108,9 +101,7 @@ export function DecisionButtons({
         <PlanForm approvalRequest={approvalRequest} onClose={() => setEditing(false)} />
       </Suspense>
     );
-  const answers = listAnswers(approvalRequest).filter(
-    ({ id }) => !(hideApprove && ['approved', 'skipped'].includes(id)),
-  );
+  const answers = listAnswers(approvalRequest);
   // A user who has not seen the command is not expected to have run it.
   const expected = approvalRequest.userSteps && approvalRequest.unacknowledged.length === 0 ? 'ran' : 'approved';
   const { id, params } = approvalRequest.plan.action;
@@ -157,6 +148,7 @@ export function DecisionButtons({
 
 const newPlan = { header: 'The plan has changed', advice: 'review the new plan' };
 const newComment = { header: 'A teammate has commented, asked or answered', advice: 'read what they said' };
+const newStart = { header: 'The plan would now start at another time', advice: 'check when it starts' };
 type Staleness = typeof newPlan | undefined;
 
 /** Says what has happened since the dialog opened that the user must review first. */
@@ -164,8 +156,10 @@ function findStaleness(draft: DecisionDraft, current: ApprovalDetails, error: Er
   const reviewed = draft.approvalRequest;
   if (reviewed.planHash !== current.planHash) return newPlan;
   const refusal = error && toApiError(error);
-  if (refusal?.status === 412) return refusal.extra.reason === 'new_comment' ? newComment : newPlan;
+  if (refusal?.status === 412)
+    return { new_comment: newComment, start_changed: newStart }[String(refusal.extra.reason)] ?? newPlan;
   const isApproval = toDecisionFields(draft.verdict).verdict === 'approved';
+  if (isApproval && getExpectedStart(reviewed) !== getExpectedStart(current)) return newStart;
   return isApproval && countComments(reviewed) !== countComments(current) ? newComment : undefined;
 }
 

@@ -1,4 +1,3 @@
-import Alert from '@cloudscape-design/components/alert';
 import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
 import Checkbox from '@cloudscape-design/components/checkbox';
@@ -10,8 +9,7 @@ import Textarea from '@cloudscape-design/components/textarea';
 import { type ReactNode, useState } from 'react';
 import { type ApprovalDetails, type DecisionRequest, listUnconfirmed } from '../../src/contracts/api/approvals.ts';
 import { parseInstant } from '../../src/contracts/common/time.ts';
-import { formatSchedule } from '../../src/views/remediation/timing.ts';
-import { InlineText, Sentence } from '../components/untrusted-text.tsx';
+import { InlineText } from '../components/untrusted-text.tsx';
 import { timeZone } from '../view-models/format.ts';
 import { DecisionView } from './decision-view.tsx';
 import { getVerdictLabels, type Verdict } from './verdicts.ts';
@@ -97,9 +95,8 @@ export function DecisionDialog({
             Ask before a rollback, even if the plan makes things worse or a step fails
           </Checkbox>
         )}
-        {isPlanApproval && (
+        {isPlanApproval && approvalRequest.schedule === undefined && (
           <StartTime
-            schedule={approvalRequest.schedule}
             value={startTime}
             isInvalid={isBadTime && (submitted || startTime !== '')}
             onChange={setStartTime}
@@ -121,21 +118,13 @@ export function DecisionDialog({
 }
 
 interface StartTimeProps {
-  /** The time that an earlier approver chose. */
-  schedule: ApprovalDetails['schedule'];
   /** A local date and time, or undefined to run now. */
   value: string | undefined;
   isInvalid: boolean;
   onChange(value: string | undefined): void;
 }
 
-function StartTime({ schedule, value, isInvalid, onChange }: StartTimeProps): ReactNode {
-  if (schedule)
-    return (
-      <Alert type="info">
-        <Sentence text={`Another approver scheduled it to start ${formatSchedule(schedule)}.`} />
-      </Alert>
-    );
+function StartTime({ value, isInvalid, onChange }: StartTimeProps): ReactNode {
   return (
     <SpaceBetween size="xs">
       <Checkbox checked={value !== undefined} onChange={({ detail }) => onChange(detail.checked ? '' : undefined)}>

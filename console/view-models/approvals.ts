@@ -31,10 +31,6 @@ export function summarizeDecisions(
   };
 }
 
-/** Whether a user cannot approve a plan because they submitted it or asked for it. */
-export const isBarredAuthor = ({ submittedBy, askedBy = [], singleApprover }: ApprovalDetails, user: string): boolean =>
-  [submittedBy, ...askedBy].includes(user) && singleApprover !== user;
-
 type RequestView = IncidentDetails['approvalRequests'][number];
 
 function joinRequest(details: IncidentDetails, request: RequestView, viewer?: string): ApprovalDetails | undefined {

@@ -7,6 +7,7 @@ import { listDependencies, type ServiceManifest } from '../../contracts/probes/m
 import type { ServiceFix } from '../../contracts/probes/report.ts';
 import type { ApprovedAction, ApprovedManifest } from '../../contracts/probes/review.ts';
 import { isHealthyAgain, type RemediationOutcome } from '../../contracts/remediation/remediation.ts';
+import { getReviewedFields } from '../../shared/remediation/request.ts';
 import { sanitizeLine } from '../../text/text.ts';
 import { getPlanLabel } from '../../views/incidents/lifecycle.ts';
 import { askYesOrNo } from '../confirm.ts';
@@ -126,8 +127,7 @@ async function decide({ session, hash }: ApplyRun, request: ApprovalDetails): Pr
   }
   const decision = {
     verdict,
-    planHash: request.planHash,
-    seenComments: countComments(request),
+    ...getReviewedFields(request),
     reason: `approved manifest ${hash}`,
   };
   const body = await session.client.call('submit-decision', {

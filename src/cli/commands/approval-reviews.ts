@@ -4,8 +4,8 @@ import { type ApprovalDetails, listUnconfirmed } from '../../contracts/api/appro
 import { type IncidentDetails, listWaitingPlans } from '../../contracts/api/incidents.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
-import { countComments } from '../../contracts/incidents/comments.ts';
 import { isSettled } from '../../contracts/incidents/lifecycle.ts';
+import { getReviewedFields } from '../../shared/remediation/request.ts';
 import { sanitizeLine } from '../../text/text.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { findApprovalRequest, findIncident } from '../client/lookup.ts';
@@ -173,7 +173,7 @@ function reportOutcome({ format }: Session, details: IncidentDetails): void {
 }
 
 async function presentRequest(session: Session, request: ApprovalDetails, shouldPrompt: boolean): Promise<void> {
-  const { plan, planHash, incident } = request;
+  const { plan, incident } = request;
   const client = session.client;
   printStderr(formatPlan(request));
   printStderr(joinBlocks(listAnswerBlocks(request, session.commandPrefix, getFormatOptions())));
@@ -187,8 +187,7 @@ async function presentRequest(session: Session, request: ApprovalDetails, should
       params: { approvalRequest: request.name },
       body: {
         verdict,
-        planHash,
-        seenComments: countComments(request),
+        ...getReviewedFields(request),
         confirm: listUnconfirmed(request).length > 0 || undefined,
       },
     });

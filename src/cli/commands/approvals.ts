@@ -10,6 +10,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { countComments } from '../../contracts/incidents/comments.ts';
 import { getAnswer } from '../../contracts/remediation/remediation.ts';
 import { isIrreversible } from '../../contracts/remediation/step.ts';
+import { getReviewedFields } from '../../shared/remediation/request.ts';
 import { formatCount, sanitizeLine } from '../../text/text.ts';
 import { formatPlanLocation } from '../../views/decision/change.ts';
 import { getUserTask, userStepHeadings } from '../../views/decision/request.ts';
@@ -199,11 +200,10 @@ async function decide(
     }
     const decision = await client.call('submit-decision', {
       params: { approvalRequest: request.name },
-      // Send the hash of the displayed plan. The server rejects the decision if the plan has changed.
+      // The server refuses the decision if what was displayed has changed.
       body: {
         verdict,
-        planHash: request.planHash,
-        seenComments: countComments(request),
+        ...getReviewedFields(request),
         reason,
         keepChanges,
         skipStep,

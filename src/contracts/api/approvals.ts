@@ -9,7 +9,7 @@ import { Header } from '../incidents/header.ts';
 import { DryRunResult } from '../remediation/plan.ts';
 import { PolicyDecision } from '../remediation/policy.ts';
 import { Alternative, ApprovalStatus, Decision, Proposal } from '../remediation/remediation.ts';
-import { Schedule } from '../remediation/timing.ts';
+import { ExpectedStart, Schedule } from '../remediation/timing.ts';
 import { ProjectId } from '../tenancy/project.ts';
 import { StepReport } from '../user-steps/report.ts';
 import { PageQuery, pageSchema } from './common.ts';
@@ -57,6 +57,7 @@ export const DecisionRequest = z
     confirm: z.boolean().optional(),
     /** The `comments.count` plus `questionsAndAnswers` of the request as it was reviewed. An approval is refused if there are more. */
     seenComments: z.int().min(0).optional(),
+    expectedStart: ExpectedStart.optional(),
     /** When an approved plan starts. Its preconditions are checked then. */
     runAt: Timestamp.optional(),
     /** The plan does not start after this time. Defaults to an hour after `runAt`. */
@@ -158,6 +159,7 @@ export const BatchDecisionRequest = z.strictObject({
       z.strictObject({
         approvalRequest: z.string().min(1).max(200).describe('Its `id` or `name`'),
         planHash: PlanHash,
+        expectedStart: ExpectedStart.optional(),
       }),
     )
     .min(1)
@@ -284,7 +286,7 @@ const ApprovalRequired = Problem.extend({
 nameSchema({ ApprovalRequired }, 'The error returned when a plan still needs approval.');
 
 /** Routes for reading approval requests. */
-export const approvalRoutes = defineRoutes('approvals', ['store', 'clock', 'site'], {
+export const approvalRoutes = defineRoutes('approvals', ['store', 'clock', 'settings', 'site'], {
   'list-approvals': {
     endpoint: 'GET /api/v1/approvals',
     summary: 'List pending approval requests, most urgent or highest risk first',

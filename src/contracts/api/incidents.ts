@@ -14,6 +14,7 @@ import { ScanUsage } from '../incidents/scan-usage.ts';
 import { IncidentState } from '../incidents/state.ts';
 import { Episode } from '../learning/episode.ts';
 import { CitedText, Reasoning } from '../llm/reasoning.ts';
+import { Hold } from '../remediation/policy.ts';
 import {
   ApprovalRequest,
   ApprovalStatus,
@@ -56,6 +57,10 @@ export const ApprovalRequestView = ApprovalRequest.omit({ encryptedToken: true }
   singleApprover: z.string().optional(),
   /** Set while the request is open and cannot get its approvals: why, and what to do. */
   blocker: z.string().optional(),
+  /** Set while the request is open, if the plan would not start at once after its approval. */
+  hold: Hold.optional(),
+  /** The answers that would be refused now if the signed-in user gave them, each with why, and what to do. */
+  refusals: z.partialRecord(z.enum(['approved', 'skipped', 'rejected']), z.string()).optional(),
 });
 export type ApprovalRequestView = z.infer<typeof ApprovalRequestView>;
 nameSchema({ ApprovalRequestView }, 'An open or closed approval request.');
@@ -185,7 +190,7 @@ export type AuditLogPage = z.infer<typeof AuditLogPage>;
 nameSchema({ AuditLogPage }, 'A page of audit log entries, oldest first.');
 
 /** Routes for reading incidents, their audit logs and their alerts. */
-export const incidentRoutes = defineRoutes('incidents', ['clock', 'store', 'objects', 'site'], {
+export const incidentRoutes = defineRoutes('incidents', ['clock', 'store', 'objects', 'settings', 'site'], {
   'list-incidents': {
     endpoint: 'GET /api/v1/incidents',
     summary: 'List incidents, newest or most urgent first',

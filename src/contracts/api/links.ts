@@ -57,7 +57,7 @@ export type OpenLinkResponse = z.infer<typeof OpenLinkResponse>;
 nameSchema({ OpenLinkResponse }, 'The plan and status of the approval request for an email link.');
 
 /** The route behind the link in an approval email. */
-export const linkRoutes = defineRoutes('links', ['clock', 'store', 'secrets', 'site'], {
+export const linkRoutes = defineRoutes('links', ['clock', 'store', 'secrets', 'settings', 'site'], {
   'open-link': {
     endpoint: 'POST /api/v1/links/open',
     summary: 'Get the approval request for an email link',

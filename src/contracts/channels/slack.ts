@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { isRevoked, type User } from '../auth/user.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
+import { ExpectedStart } from '../remediation/timing.ts';
 
 /** A Slack app, identified by the credential that holds its tokens. Several channels can share one. */
 export interface SlackApp {
@@ -97,6 +98,7 @@ export const SlackAccount = z.strictObject({
           planHash: z.string(),
           verdict: SlackVerdict,
           seenComments: z.int().optional(),
+          expectedStart: ExpectedStart.optional(),
         })
         .optional(),
       question: z.strictObject({ incident: z.string(), question: z.string() }).optional(),

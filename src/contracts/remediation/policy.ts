@@ -59,6 +59,14 @@ export const Freeze = z
   .refine(({ start, end }) => !start || !end || start < end, { path: ['end'], error: 'must be after start' });
 export type Freeze = z.infer<typeof Freeze>;
 
+/** What keeps an approved plan from starting: a freeze, an hourly limit, or that no maintenance window is open. */
+export const Hold = z.discriminatedUnion('type', [
+  z.strictObject({ type: z.literal('freeze'), freeze: Freeze }),
+  z.strictObject({ type: z.literal('limit'), name: z.string(), maxPerHour: z.int(), until: Instant }),
+  z.strictObject({ type: z.literal('window'), opensAt: Instant }),
+]);
+export type Hold = z.infer<typeof Hold>;
+
 /** Bounds the size of each matching plan, or how many of them start. No approval overrides it. */
 const PolicyLimit = z
   .strictObject({
@@ -159,7 +167,7 @@ export const PolicyDecision = z.strictObject({
   autonomyVersion: z.int().exactOptional(),
   /** The user who selected the band. */
   overriddenBy: z.string().exactOptional(),
-  /** What approvers must see before they decide: the plan's warnings, a doubt about its target, or a freeze. */
+  /** What approvers must see before they decide: a doubt about the plan's target, or why an approval has lapsed. */
   warning: z.string().exactOptional(),
 });
 export type PolicyDecision = z.infer<typeof PolicyDecision>;

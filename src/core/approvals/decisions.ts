@@ -234,19 +234,20 @@ function selectVote(approvalRequest: Ballot, { verdict, skipStep = false }: Deci
   return { ...approvalRequest, skipsStep: skipStep, approvals: [], requiredApprovals: skipStep ? approvalsToSkip : 1 };
 }
 
-function assertChangesNothing({ confirmation }: Ballot, { verdict, keepChanges }: DecisionRequest): void {
+/** @throws MendgateError `Conflict` if a decision would change a target, which the kill switch forbids. */
+export function assertChangesNothing({ confirmation }: AnyRequest, { verdict, keepChanges }: DecisionRequest): void {
   if (confirmation === undefined && verdict === 'approved')
     throw new MendgateError(
       'Conflict',
       'the kill switch is on, so plans cannot be approved',
-      'The request is still pending. Run `mendgate kill-switch off` first, or reject the plan.',
+      'Find out why it is on before you run `mendgate kill-switch off`, or reject the plan.',
     );
   const next = confirmation && getAnswer(confirmation, { status: verdict, keepsChanges: keepChanges }).next;
   if (next === 'execute' || next === 'roll_back')
     throw new MendgateError(
       'Conflict',
       'the kill switch is on, so this plan can neither continue nor roll back',
-      'The request is still pending. Run `mendgate kill-switch off` first, or keep the changes.',
+      'Find out why it is on before you run `mendgate kill-switch off`, or keep the changes.',
     );
 }
 

@@ -8,14 +8,12 @@ import {
   SkippableErrorCode,
 } from '../../contracts/api/approvals.ts';
 import type { EditRequest } from '../../contracts/api/reviews.ts';
-import { listCredentialHolders, type Principal } from '../../contracts/auth/principal.ts';
+import { type Principal } from '../../contracts/auth/principal.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import { copyAsJson, type Json } from '../../contracts/common/json.ts';
 import type { AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
-import { listAuthors, type Proposal } from '../../contracts/remediation/remediation.ts';
-import { type AnyRequest, type Ballot, fromBallot, toBallot } from '../../shared/remediation/request.ts';
-import { checkGuardrails } from '../planning/guardrails.ts';
-import { computePlanHash } from '../planning/plan-hash.ts';
+import { type Proposal } from '../../contracts/remediation/remediation.ts';
+import { type AnyRequest, fromBallot, toBallot } from '../../shared/remediation/request.ts';
 import { assertCoversPlan } from '../platform/access/tenancy/plans.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
@@ -24,20 +22,18 @@ import { deriveId, hashJson } from '../platform/store/hash.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem, requireItem } from '../platform/store/read.ts';
 import { anyRequest, checkUnchanged, createItem, schemas, updateItem } from '../platform/store/schemas.ts';
-import { readKillSwitch } from '../policy/kill-switch.ts';
 import { requireApprover } from './approvers.ts';
+import { checkDecision } from './checks.ts';
 import { assertCommentsSeen, cleanRemark } from './comments.ts';
-import { applyDecision, assertReplaceable, selectAlternative } from './decisions.ts';
+import { assertReplaceable, selectAlternative } from './decisions.ts';
 import { checkEdit } from './edits.ts';
 import { linkSecretName, parseApprovalLink, validateApprovalLink } from './link.ts';
 import { buildNotificationUpdate, getNotificationKey } from './notification-records.ts';
 import { queueCallback, queueFollowUpEmails } from './outbox.ts';
-import { isSingleApprover, waiveQuorum } from './quorum.ts';
 import { formatApprovalName, getApprovalRequest, isOpen, requireProposal } from './requests.ts';
-import { assertCanStart } from './schedule.ts';
+import { assertCanStart, assertStartsAsExpected } from './schedule.ts';
 import { castVote, signDecision, tallyApprovals } from './tally.ts';
 import { buildPlanVeto } from './vetoes.ts';
-import { verifyIndependence, verifyVote } from './voters.ts';
 
 type DecisionPorts = Pick<Ports, 'store' | 'clock' | 'secrets' | 'settings' | 'signer'>;
 
@@ -95,40 +91,27 @@ export async function submitDecision(
       });
     // A user can ask several questions, and approve again if their approval has lapsed.
     const id = deriveId(approvalRequest.value.id, user.id, `${request.verdict} ${approvalRequest.rev}`);
-    const { stopped } = await readKillSwitch(store, tenant);
-    // Another user could be holding a sign-in that they issued, even after losing their own role.
-    const isOwnApproval = request.verdict === 'approved' && listCredentialHolders(user).length === 1;
-    const isAlone = isOwnApproval && (await isSingleApprover(store, approvalRequest.value, user.id));
     const tally =
       request.verdict === 'approved' && isOpen(approvalRequest.value)
         ? await tallyApprovals(ports, toBallot(approvalRequest.value), proposal.value)
         : { request: toBallot(approvalRequest.value), voters: [], unsigned: [] };
-    const approvers = isAlone ? [] : tally.voters;
-    const vote = {
+    const head = await requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`);
+    const review = {
       approvalRequest: approvalRequest.value,
-      submission: proposal.value.submission,
-      askedBy: proposal.value.askedBy,
-      voter: { ...user, ...storedUser.value },
-      verdict: request.verdict,
-      approvers,
-      isAlone,
+      proposal: proposal.value,
+      incident: head.value,
+      decision: request,
     };
-    // A user who may not vote learns that first, and is not asked to correct anything else.
-    const proof = await verifyVote(store, vote);
-    if (request.verdict === 'approved') await assertWithinGuardrails(settings, approvalRequest.value, proposal.value);
-    const decided = applyDecision({
-      approvalRequest: isAlone ? prepareSingleApproval(tally.request, proposal.value, request) : tally.request,
-      // The user's hash must be that of the steps, and not only the one that is stored beside them.
-      proposal: { ...proposal.value, planHash: computePlanHash(proposal.value.plan, proposal.value.cluster) },
-      request,
-      user,
+    const voter = { ...user, ...storedUser.value };
+    const { proof, approvers, isAlone, ...decided } = await checkDecision(ports, review, {
+      user: voter,
+      tally,
       id,
       now,
-      stopped,
     });
-    await verifyIndependence(store, vote);
     await assertCommentsSeen(store, approvalRequest.value, request);
     await assertCanStart({ store, settings }, proposal, request);
+    await assertStartsAsExpected(ports, review, tally.request.schedule, now);
     const authorization = await signDecision(ports, {
       request: decided.approvalRequest,
       proposal: proposal.value,
@@ -199,29 +182,6 @@ export async function submitDecision(
   });
 }
 
-/** The guardrails can change while a request is open, and the check before the plan runs would then refuse it. */
-async function assertWithinGuardrails(
-  settings: Ports['settings'],
-  request: AnyRequest,
-  { plan }: Proposal,
-): Promise<void> {
-  if (request.kind !== 'plan_approval' || !isOpen(request)) return;
-  const check = checkGuardrails(plan, (await settings.read(request.tenant, 'guardrails')).value);
-  if (!check.ok)
-    throw new MendgateError(
-      'Conflict',
-      `this plan can no longer run: ${check.message}`,
-      'The request is still pending. Reject it, or approve it after the guardrail has changed.',
-    );
-}
-
-/** An approval that would count without single-approver mode does not lapse with it. */
-function prepareSingleApproval(open: Ballot, proposal: Proposal, { skipStep }: DecisionRequest): Ballot {
-  const required = (skipStep && open.approvalsToSkip) || open.requiredApprovals;
-  const needsMode = required > 1 || listAuthors(proposal).length > 0;
-  return { ...waiveQuorum(open), ...(needsMode && { approvedAlone: true }) };
-}
-
 const buildRefusalEntry = ({ id }: Proposal, user: string, at: string): AuditEntryDraft => ({
   at,
   actor: { kind: 'system', id: 'approvals' },
@@ -246,7 +206,7 @@ export async function submitBatchDecision(
   const { verdict, reason } = request;
   const decided: BatchDecisionResponse['decided'] = [];
   const skipped: BatchDecisionResponse['skipped'] = [];
-  for (const { approvalRequest, planHash } of request.approvalRequests) {
+  for (const { approvalRequest, ...reviewed } of request.approvalRequests) {
     const name = approvalRequest.includes('.')
       ? approvalRequest
       : formatApprovalName({ incident, id: approvalRequest });
@@ -264,7 +224,7 @@ export async function submitBatchDecision(
         throw new MendgateError('Conflict', 'a question about this plan has no answer yet', 'Decide on it separately.');
       if (confirmation !== undefined)
         throw new MendgateError('Conflict', 'this request is a question about a running plan', 'Answer it separately.');
-      const decision = { verdict, planHash, ...(reason !== undefined && { reason }) };
+      const decision = { verdict, ...reviewed, ...(reason !== undefined && { reason }) };
       decided.push(await submitDecision(ports, { user, name, request: decision, key: undefined }));
     } catch (thrown) {
       const error = toMendgateError(thrown);

@@ -8,12 +8,8 @@ import type { AuthorizationStatement, Vote } from '../../contracts/remediation/a
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import type { Ballot } from '../../shared/remediation/request.ts';
 import type { Ports } from '../platform/ports/ports.ts';
-import type { Write } from '../platform/ports/storage.ts';
-import { keys } from '../platform/store/keys.ts';
-import { requireItem } from '../platform/store/read.ts';
-import { deleteItem, schemas } from '../platform/store/schemas.ts';
-import { evaluatePolicy } from '../policy/evaluate.ts';
-import { getProposalFacts } from '../policy/facts.ts';
+import type { Store, Write } from '../platform/ports/storage.ts';
+import { deleteItem } from '../platform/store/schemas.ts';
 import {
   buildAuthorization,
   getAnswerSubject,
@@ -27,7 +23,8 @@ import {
 import { checkConsistency } from './check-consistency.ts';
 import { countVotes, type Voter } from './validity.ts';
 
-type SigningPorts = Pick<Ports, 'store' | 'settings' | 'signer'>;
+type CountingPorts = Pick<Ports, 'store' | 'settings'>;
+type SigningPorts = CountingPorts & Pick<Ports, 'signer'>;
 
 /** The state of an open request before an approval. */
 export interface Tally {
@@ -48,7 +45,21 @@ const getRequestSubject = ({ confirmation }: Ballot): string =>
  * @throws MendgateError `Unavailable` if there is one, and the key cannot be read now.
  */
 export async function tallyApprovals(ports: SigningPorts, stored: Ballot, proposal: Proposal): Promise<Tally> {
-  const signed = await loadSignedApprovals(ports, stored, proposal);
+  const authorization = await loadApprovals(ports.store, stored, proposal);
+  const isSigned = authorization !== undefined && (await isGenuine(ports.signer, authorization));
+  return countApprovals(ports, stored, proposal, isSigned ? authorization.statement : undefined);
+}
+
+/** Like `tallyApprovals`, for a screen. It checks no signature, and so authorizes nothing. */
+export const forecastTally = async (ports: CountingPorts, stored: Ballot, proposal: Proposal): Promise<Tally> =>
+  countApprovals(ports, stored, proposal, (await loadApprovals(ports.store, stored, proposal))?.statement);
+
+async function countApprovals(
+  ports: CountingPorts,
+  stored: Ballot,
+  proposal: Proposal,
+  signed: AuthorizationStatement | undefined,
+): Promise<Tally> {
   const { voters } = signed ? await countVotes(ports.store, signed) : { voters: [] };
   const skipsStep = signed?.permits.type === 'answer' && signed.permits.choice === 'skipped';
   const permits = getPermission({ ...stored, status: 'approved', skipsStep });
@@ -68,11 +79,7 @@ export async function tallyApprovals(ports: SigningPorts, stored: Ballot, propos
   };
 }
 
-async function loadSignedApprovals(
-  { store, signer }: SigningPorts,
-  request: Ballot,
-  proposal: Proposal,
-): Promise<AuthorizationStatement | undefined> {
+async function loadApprovals(store: Store, request: Ballot, proposal: Proposal) {
   const authorization = (await loadAuthorization(store, proposal, getRequestSubject(request)))?.value;
   if (authorization === undefined) return undefined;
   const { statement } = authorization;
@@ -82,9 +89,7 @@ async function loadSignedApprovals(
       permits.choice !== 'rejected' &&
       permits.questionHash === hashQuestion(request.confirmation)
     : permits.type === 'plan';
-  return isForRequest && isAbout(statement, proposal) && (await isGenuine(signer, authorization))
-    ? statement
-    : undefined;
+  return isForRequest && isAbout(statement, proposal) ? authorization : undefined;
 }
 
 /** Describes a user's vote as authenticated, so that a revocation during the request also applies to it. */
@@ -112,7 +117,7 @@ interface SignedDecision {
  * Builds the writes that sign what a decision permits. A rejection that permits nothing deletes the earlier votes, and
  * does not need the key.
  *
- * @throws MendgateError `Conflict` if the policy does not allow the plan or its description is milder than its steps,
+ * @throws MendgateError `Conflict` if the plan's description is milder than its steps,
  * or `Unavailable` if the key cannot be used now.
  */
 export async function signDecision(
@@ -143,7 +148,6 @@ export async function signDecision(
   return [await buildAuthorization(ports, proposal, terms, vote.at)];
 }
 
-/** A freeze does not count here. A plan can be approved to run after it, and the executor checks for it. */
 async function assertApprovable(
   ports: SigningPorts,
   { kind }: Ballot,
@@ -159,10 +163,4 @@ async function assertApprovable(
   if (kind !== 'plan_approval' || skipStep) throw refuse('the request does not ask for its approval');
   const inconsistency = await checkConsistency(ports, proposal);
   if (inconsistency !== undefined) throw refuse(inconsistency);
-  const key = keys.incident(proposal.tenant, proposal.incident);
-  const incident = await requireItem(ports.store, schemas.incident, key, `incident ${proposal.incident}`);
-  const facts = getProposalFacts({ incident, proposal: { value: proposal } });
-  const { value: policy, stamp } = await ports.settings.read(proposal.tenant, 'policy');
-  const { verdict, reason } = evaluatePolicy(policy, facts, stamp);
-  if (verdict === 'refuse') throw refuse(`the current policy does not allow it. ${reason.replace(/\.$/, '')}`);
 }

@@ -2,10 +2,6 @@ import type { ApprovalRequestView, ApprovalSummary } from '../../contracts/api/i
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { ApprovalStatus, type Proposal } from '../../contracts/remediation/remediation.ts';
 import { type AnyRequest, toBallot } from '../../shared/remediation/request.ts';
-import { computePlanHash } from '../planning/plan-hash.ts';
-import type { Store } from '../platform/ports/storage.ts';
-import { assessQuorum, type Roster, waiveQuorum } from './quorum.ts';
-import { isOpen } from './requests.ts';
 
 /** Requests with these statuses do not count toward `all_approved` or `any_rejected`. */
 const excludedStatuses: ReadonlySet<ApprovalStatus> = new Set(['superseded', 'withdrawn']);
@@ -58,19 +54,4 @@ export function toRequestFields(request: AnyRequest): ApprovalRequestView {
     ...(takenBy.length > 0 && { takenBy }),
     ...(seen.length > 0 && { seen }),
   };
-}
-
-/** Builds the API view of a request, with who can approve it now if it is open. */
-export async function toRequestView(
-  store: Store,
-  request: AnyRequest,
-  proposal: Proposal | undefined,
-  roster: Roster | undefined,
-): Promise<ApprovalRequestView> {
-  const view = toRequestFields(request);
-  // A decision is signed for this hash, so it must be that of the plan which is shown with it.
-  if (isOpen(request) && proposal !== undefined) view.planHash = computePlanHash(proposal.plan, proposal.cluster);
-  if (!isOpen(request) || request.kind === 'user_steps' || proposal === undefined || roster === undefined) return view;
-  const quorum = await assessQuorum(store, roster, request, proposal);
-  return { ...(quorum.singleApprover === undefined ? view : waiveQuorum(view)), ...quorum };
 }

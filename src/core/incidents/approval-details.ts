@@ -7,61 +7,59 @@ import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import type { AnyRequest } from '../../shared/remediation/request.ts';
 import { toApprovalDetails } from '../../views/api/approvals.ts';
 import { describeHeader } from '../../views/incidents/header.ts';
-import { loadRoster, type Roster } from '../approvals/quorum.ts';
 import { isOpen, requireProposal } from '../approvals/requests.ts';
-import { toRequestView } from '../approvals/views.ts';
 import { loadProposalOperations } from '../execution/operation-records.ts';
 import { presentPlan } from '../planning/diff.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
-import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
-import { listItems, loadItem, requireItem } from '../platform/store/read.ts';
+import { listItems, requireItem } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
 import { loadOverview } from './details.ts';
+import { type Audience, toRequestView, type ViewPorts } from './request-view.ts';
 
 type Readers = Parameters<typeof loadOverview>[2];
 
-/**
- * Loads everything that an approver is shown, with secrets redacted.
- *
- * @param options.roster - Saves reading the approvers again for each request of a list.
- * @param options.viewer - The ID of the signed-in user, whose acknowledgments reveal commands.
- */
+/** Loads everything that an approver is shown, with secrets redacted. */
 export async function loadApprovalDetails(
-  { store, site }: Pick<Ports, 'store' | 'site'>,
+  ports: ViewPorts,
   request: AnyRequest,
-  { roster, readers = 'users', viewer }: { roster?: Roster | undefined; readers?: Readers; viewer?: string } = {},
+  { readers = 'users', ...audience }: Audience & { readers?: Readers } = {},
 ): Promise<ApprovalDetails> {
-  const [{ value: proposal }, incident] = await Promise.all([
+  const { store } = ports;
+  const [{ value: proposal }, { value: incident }] = await Promise.all([
     requireProposal(store, request),
-    loadItem(store, schemas.incident, keys.incident(request.tenant, request.incident)),
+    requireItem(
+      store,
+      schemas.incident,
+      keys.incident(request.tenant, request.incident),
+      `incident ${request.incident}`,
+    ),
   ]);
   const plan = presentPlan(proposal.plan);
-  const approvers = isOpen(request) ? (roster ?? (await loadRoster(store, request.tenant, site))) : undefined;
-  const view = await toRequestView(store, request, proposal, approvers);
-  const done = incident && isOpen(request) ? await loadDone(store, incident.value, proposal, readers) : [];
+  const view = await toRequestView(ports, { request, proposal, incident }, audience);
+  const done = isOpen(request) ? await loadDone(ports, incident, proposal, readers) : [];
   // Every reader must know which steps a rollback would undo. Such a question shows the output of none.
   const needsOperations = readers === 'users' || request.confirmation?.approved.next === 'roll_back';
   const operations = request.confirmation && needsOperations ? await loadProposalOperations(store, proposal) : [];
   const decisions = await loadDecisions(store, view);
-  const records = { done, operations, decisions, viewer };
-  const details = toApprovalDetails(view, { ...proposal, plan }, incident?.value ?? {}, records);
+  const records = { done, operations, decisions, viewer: audience.viewer?.id };
+  const details = toApprovalDetails(view, { ...proposal, plan }, incident, records);
   return omitObjectedCommands(details, [details]);
 }
 
 /** Like `loadApprovalDetails`, for a request that is shown by itself, and so starts with its incident's header. */
 export async function loadApprovalWithHeader(
-  ports: Pick<Ports, 'store' | 'site'>,
+  ports: ViewPorts,
   request: AnyRequest,
-  options: { readers?: Readers; viewer?: string } = {},
+  options: Audience & { readers?: Readers } = {},
 ): Promise<ApprovalDetails & { header: Header }> {
   const { tenant, incident: id } = request;
   const [details, { value: incident }] = await Promise.all([
     loadApprovalDetails(ports, request, options),
     requireItem(ports.store, schemas.incident, keys.incident(tenant, id), `incident ${id}`),
   ]);
-  const overview = await loadOverview(ports.store, incident, options.readers ?? 'users');
+  const overview = await loadOverview(ports, incident, options.readers ?? 'users');
   return { ...details, header: describeHeader(incident, overview, { ...details, id: request.proposal }) };
 }
 
@@ -73,7 +71,8 @@ async function loadDecisions(store: Store, { tenant, incident, approvals, questi
 }
 
 /** An overview takes many reads, which a list of first attempts does not need. */
-async function loadDone(store: Store, incident: Incident, proposal: Proposal, readers: Readers): Promise<string[]> {
+async function loadDone(ports: ViewPorts, incident: Incident, proposal: Proposal, readers: Readers): Promise<string[]> {
+  const { store } = ports;
   const pk = incidentPartition(incident.tenant, incident.id);
   const proposals = await listItems(store, schemas.proposal, pk, prefixes.proposal);
   if (proposals.length <= 1) return [];
@@ -83,7 +82,7 @@ async function loadDone(store: Store, incident: Incident, proposal: Proposal, re
   const own = remediations.find(({ id }) => id === proposal.remediation);
   // Plans that were opened together, as by one submission, are not earlier attempts of each other.
   const siblings = remediations.filter((item) => item !== own && item.openedAt === own?.openedAt).map(({ id }) => id);
-  return (await loadOverview(store, incident, readers, siblings)).done;
+  return (await loadOverview(ports, incident, readers, siblings)).done;
 }
 
 /**

@@ -1,18 +1,21 @@
-import type { IncidentDetails, IncidentRecords } from '../../contracts/api/incidents.ts';
+import type { ApprovalRequestView, IncidentDetails, IncidentRecords } from '../../contracts/api/incidents.ts';
+import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import type { IncidentOverview } from '../../contracts/incidents/overview.ts';
-import { loadRoster } from '../approvals/quorum.ts';
-import { isOpen } from '../approvals/requests.ts';
-import { toRequestView } from '../approvals/views.ts';
+import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import type { AnyRequest } from '../../shared/remediation/request.ts';
+import { describeHold } from '../../views/remediation/policy.ts';
+import { toRequestFields } from '../approvals/views.ts';
+import { prepareLocks } from '../execution/locks.ts';
 import { loadIncidentOperations } from '../execution/operation-records.ts';
 import { loadEpisodes } from '../learning/memory.ts';
 import { presentPlan } from '../planning/diff.ts';
-import type { Site } from '../platform/ports/configuration.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { listItems, loadItem } from '../platform/store/read.ts';
 import { anyRequest, schemas } from '../platform/store/schemas.ts';
+import { findHold } from '../policy/holds.ts';
 import { isKillSwitchOn } from '../policy/kill-switch.ts';
 import { loadTemporaryChanges } from '../temporary-changes/records.ts';
 import { addSeparateTriage, deriveSummary } from './answers/triage.ts';
@@ -23,6 +26,7 @@ import { buildOverview } from './overview/overview.ts';
 import { loadReading } from './readings.ts';
 import { listRelatedIncidents } from './related.ts';
 import { loadVerifications } from './remediation.ts';
+import { type Audience, toRequestView, type ViewPorts } from './request-view.ts';
 import { toVerificationViews } from './verification-views.ts';
 
 /** Keeps the response of a very large incident below Lambda's limit of 6 MB. */
@@ -37,10 +41,21 @@ async function loadAlerts(store: Store, pk: string) {
   return [...firing, ...resolved].slice(0, maxAlerts);
 }
 
-/** Loads an incident's related records and its overview for the API, without task tokens and with secrets redacted. */
-export async function loadIncidentDetails(store: Store, incident: Incident, site?: Site): Promise<IncidentDetails> {
-  const records = await loadRecords(store, incident, site);
-  const facts = { ...records, verifications: await loadVerifications(store, records) };
+/** How the present state of an incident's plans is read, and for whom. */
+type Present = Audience & { ports: ViewPorts };
+
+/**
+ * Loads an incident's related records and its overview for the API, without task tokens and with secrets redacted.
+ *
+ * @param present - Pass it for a screen. Without it, the result does not say what keeps a plan from starting.
+ */
+export async function loadIncidentDetails(
+  store: Store,
+  incident: Incident,
+  present?: Present,
+): Promise<IncidentDetails> {
+  const { delays, ...records } = await loadRecords(store, incident, present);
+  const facts = { ...records, delays, verifications: await loadVerifications(store, records) };
   // Repeated alerts are stored only as a count on their fingerprint.
   const repeats = await Promise.all(
     [...new Set(records.alerts.map(({ fingerprint }) => fingerprint))].map(async (hash) => {
@@ -65,18 +80,19 @@ export async function loadIncidentDetails(store: Store, incident: Incident, site
 
 /** Loads an incident's overview for a notification. The members of a channel need not be users, so they get no output of a step. */
 export async function loadOverview(
-  store: Store,
+  ports: ViewPorts,
   incident: Incident,
   readers: 'users' | 'channel',
   omittedRemediations: readonly string[] = [],
 ): Promise<IncidentOverview> {
-  const all = await loadRecords(store, incident);
+  const { store } = ports;
+  const all = await loadRecords(store, incident, { ports });
   const proposals = all.proposals.filter(({ remediation }) => !omittedRemediations.includes(remediation));
   const records = { ...all, proposals };
   return summarize(store, { ...records, verifications: await loadVerifications(store, records) }, readers === 'users');
 }
 
-type StoredFacts = IncidentRecords & Pick<OverviewFacts, 'verifications'>;
+type StoredFacts = IncidentRecords & Pick<OverviewFacts, 'verifications' | 'delays'>;
 
 async function summarize(store: Store, records: StoredFacts, canQuote: boolean): Promise<IncidentOverview> {
   const { tenant, status, source } = records.incident;
@@ -86,7 +102,11 @@ async function summarize(store: Store, records: StoredFacts, canQuote: boolean):
   return buildOverview({ ...records, related, isKillSwitchOn: isStopped, canQuote });
 }
 
-async function loadRecords(store: Store, incident: Incident, site?: Site): Promise<IncidentRecords> {
+async function loadRecords(
+  store: Store,
+  incident: Incident,
+  present?: Present,
+): Promise<Omit<StoredFacts, 'verifications'>> {
   const pk = incidentPartition(incident.tenant, incident.id);
   const [alerts, evidence, findings, remediations, proposals, approvalRequests, decisions, operations] =
     await Promise.all([
@@ -109,7 +129,16 @@ async function loadRecords(store: Store, incident: Incident, site?: Site): Promi
     isChecked ? loadItem(store, schemas.rediagnosis, keys.rediagnosis(incident.tenant, incident.id)) : undefined,
   ]);
   const values = <T>(stored: { value: T }[]) => stored.map(({ value }) => value);
-  const roster = values(approvalRequests).some(isOpen) ? await loadRoster(store, incident.tenant, site) : undefined;
+  const toView = (request: AnyRequest) => {
+    const proposal = values(proposals).find(({ id }) => id === request.proposal);
+    return present && proposal
+      ? toRequestView(present.ports, { request, proposal, incident }, present)
+      : toRequestFields(request);
+  };
+  const requests = await Promise.all(values(approvalRequests).map(toView));
+  const waiting = values(proposals).filter(({ id }) =>
+    values(remediations).some(({ proposal, status }) => proposal === id && ['planning', 'waiting'].includes(status)),
+  );
   return {
     incident,
     alerts: values(alerts),
@@ -122,16 +151,7 @@ async function loadRecords(store: Store, incident: Incident, site?: Site): Promi
       plan: presentPlan(proposal.plan),
       editQuestion: undefined,
     })),
-    approvalRequests: await Promise.all(
-      values(approvalRequests).map((request) =>
-        toRequestView(
-          store,
-          request,
-          values(proposals).find(({ id }) => id === request.proposal),
-          roster,
-        ),
-      ),
-    ),
+    approvalRequests: requests,
     ...(reasoning && { reasoning: reasoning.value }),
     ...(draft?.value.result.runbook && { draft: draft.value.result }),
     ...(scanUsage && { scanUsage: scanUsage.value }),
@@ -139,7 +159,30 @@ async function loadRecords(store: Store, incident: Incident, site?: Site): Promi
     ...(checks && { checks: { lastAt: checks.value.lastAt, nextAt: checks.value.nextAt } }),
     episodes: await loadEpisodes(store, incident.tenant, incident.id),
     temporaryChanges: values(await loadTemporaryChanges(store, incident.tenant, incident.id)),
+    delays: present ? await loadDelays(present.ports, incident, waiting, requests) : new Map(),
     decisions: values(decisions),
     operations: values(operations),
   };
+}
+
+/** Says what each approved plan waits for. A setting that is invalid ends the plan, and so delays none. */
+async function loadDelays(
+  ports: ViewPorts,
+  incident: Incident,
+  proposals: readonly Proposal[],
+  requests: readonly ApprovalRequestView[],
+): Promise<OverviewFacts['delays']> {
+  const delays = new Map<string, string>();
+  for (const proposal of proposals) {
+    const approved = requests.find((item) => item.proposal === proposal.id && item.status === 'approved');
+    if (approved === undefined && proposal.policy?.verdict !== 'allow') continue;
+    const schedule = approved?.schedule;
+    const hold = await findHold(ports, { incident, proposal, schedule }, ports.clock.now()).catch((error) =>
+      toMendgateError(error).code === 'Unprocessable' ? undefined : Promise.reject(error),
+    );
+    const locks = await prepareLocks(ports.store, proposal);
+    if (hold) delays.set(proposal.id, describeHold(hold));
+    else if ('blocked' in locks) delays.set(proposal.id, locks.blocked);
+  }
+  return delays;
 }

@@ -1,22 +1,23 @@
 import type { PendingAction } from '../../contracts/api/reviews.ts';
+import type { Principal } from '../../contracts/auth/principal.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { AnyRequest } from '../../shared/remediation/request.ts';
 import { getStatusName } from '../../views/incidents/lifecycle.ts';
 import { isOpen } from '../approvals/requests.ts';
 import { loadEpisodes } from '../learning/memory.ts';
-import type { Ports } from '../platform/ports/ports.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';
 import { listItems } from '../platform/store/read.ts';
 import { anyRequest } from '../platform/store/schemas.ts';
 import { loadApprovalDetails } from './approval-details.ts';
+import type { ViewPorts } from './request-view.ts';
 
 /** Lists what an incident needs from users. The list is derived from its records, so it cannot disagree with them. */
 export async function listPendingActions(
-  ports: Pick<Ports, 'store' | 'site'>,
+  ports: ViewPorts,
   incident: Incident,
   now: Instant,
-  viewer: string,
+  viewer: Principal,
 ): Promise<PendingAction[]> {
   const { store } = ports;
   const { tenant, id, review, triage, reason } = incident;

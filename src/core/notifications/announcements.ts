@@ -88,8 +88,9 @@ async function sendEmails(ports: EmailPorts, row: Announcement, incident: Incide
   return { ...results, errors };
 }
 
-async function buildEmail({ store, site, clock }: EmailPorts, row: Announcement, incident: Incident) {
-  const overview = await loadOverview(store, incident, 'users');
+async function buildEmail(ports: EmailPorts, row: Announcement, incident: Incident) {
+  const { store, site, clock } = ports;
+  const overview = await loadOverview(ports, incident, 'users');
   const header = describeHeader(incident, overview);
   const thread = await openEmailThread(store, incident, formatTopic(header));
   const context = { incident, overview, header, topic: thread.topic, at: clock.now() };

@@ -1,7 +1,7 @@
 import type { Instant } from '../../contracts/common/time.ts';
 import { toLocalTime } from '../../contracts/common/time-zone.ts';
-import type { Freeze, Policy } from '../../contracts/remediation/policy.ts';
-import { describeFreezeTimes } from '../../views/remediation/policy.ts';
+import type { Freeze, Hold, Policy } from '../../contracts/remediation/policy.ts';
+import { describeHold } from '../../views/remediation/policy.ts';
 import { getEarliestRunTime } from '../platform/common/maintenance-window.ts';
 import { appliesTo } from './conditions.ts';
 import type { PolicyFacts } from './facts.ts';
@@ -31,26 +31,21 @@ function findFreeze({ freezes = [] }: Policy, facts: PolicyFacts, now: Instant):
   return active.find(({ allowApproved }) => !allowApproved) ?? active[0];
 }
 
-const describeFreeze = (freeze: Freeze): string =>
-  `freeze "${freeze.name}" is in effect (${describeFreezeTimes(freeze)})`;
-
-/** Describes the freeze that keeps even an approved plan from starting, if there is one. */
-export function findBlockingFreeze(policy: Policy, facts: PolicyFacts, now: Instant): string | undefined {
+/** Returns the freeze that keeps even an approved plan from starting, if there is one. */
+export function findFreezeHold(policy: Policy, facts: PolicyFacts, now: Instant): Hold | undefined {
   const freeze = findFreeze(policy, facts, now);
-  return freeze && !freeze.allowApproved ? describeFreeze(freeze) : undefined;
+  return freeze && !freeze.allowApproved ? { type: 'freeze', freeze } : undefined;
+}
+
+/** Like `findFreezeHold`, as a clause. */
+export function findBlockingFreeze(policy: Policy, facts: PolicyFacts, now: Instant): string | undefined {
+  const hold = findFreezeHold(policy, facts, now);
+  return hold && describeHold(hold);
 }
 
 /** Requires approval during a freeze, so that a person learns of the plan. */
 export const applyFreezes: Stage = (decision, { policy }, { facts, now, isRunning }) => {
   const freeze = findFreeze(policy, facts, now);
-  if (freeze === undefined || isRunning) return decision;
-  const description = describeFreeze(freeze);
-  return {
-    ...decision,
-    ...(decision.verdict === 'allow' && conclude('needs_approval', description)),
-    ...(!freeze.allowApproved && {
-      warning:
-        `${decision.warning ?? ''} This plan cannot start while ${description}. You can approve it to run later.`.trim(),
-    }),
-  };
+  if (freeze === undefined || isRunning || decision.verdict !== 'allow') return decision;
+  return { ...decision, ...conclude('needs_approval', describeHold({ type: 'freeze', freeze })) };
 };

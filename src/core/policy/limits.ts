@@ -1,12 +1,12 @@
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
-import type { Policy } from '../../contracts/remediation/policy.ts';
+import type { Hold, Policy } from '../../contracts/remediation/policy.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { schemas, upsertItem } from '../platform/store/schemas.ts';
 import { appliesTo } from './conditions.ts';
 import type { PolicyFacts } from './facts.ts';
-import { findBlockingFreeze } from './freezes.ts';
+import { findFreezeHold } from './freezes.ts';
 import { listByLocation } from './readings.ts';
 
 const hour = 3600;
@@ -42,9 +42,9 @@ export async function prepareStart(
   store: Pick<Store, 'get'>,
   { tenant, id }: { tenant: string; id: string },
   { policy, facts, now }: { policy: Policy; facts: PolicyFacts; now: Instant },
-): Promise<{ writes: Write[] } | { blocked: string }> {
-  const freeze = findBlockingFreeze(policy, facts, now);
-  if (freeze !== undefined) return { blocked: freeze };
+): Promise<{ writes: Write[] } | { hold: Hold }> {
+  const freeze = findFreezeHold(policy, facts, now);
+  if (freeze !== undefined) return { hold: freeze };
   const since = addSeconds(now, -hour);
   const writes: Write[] = [];
   for (const { name, max } of listHourlyLimits(policy, facts)) {
@@ -52,7 +52,7 @@ export async function prepareStart(
     const stored = await loadItem(store, schemas.recentExecutions, key);
     const starts = stored?.value.starts.filter(({ proposal, at }) => at > since && proposal !== id) ?? [];
     const oldest = starts.at(-max);
-    if (oldest) return { blocked: `limit "${name}" (${max} per hour) is reached until ${addSeconds(oldest.at, hour)}` };
+    if (oldest) return { hold: { type: 'limit', name, maxPerHour: max, until: addSeconds(oldest.at, hour) } };
     writes.push(upsertItem(schemas.recentExecutions, key, stored, { starts: [...starts, { proposal: id, at: now }] }));
   }
   return { writes };

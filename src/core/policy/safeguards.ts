@@ -21,7 +21,6 @@ export const applySafeguards: Stage = (decision, rules, input) => {
     warnOfUnknownCluster(incident, alerts),
     hasGuess(alerts) && guessWarning,
     lapseNotice,
-    decision.warning,
   ]
     .filter(Boolean)
     .join(' ');

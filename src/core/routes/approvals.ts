@@ -86,7 +86,8 @@ export const decisionHandlers = defineHandlers('decisions', {
 
 /** Handlers for reading approval requests. */
 export const approvalHandlers = defineHandlers('approvals', {
-  'list-approvals': async ({ store, clock, site }, request) => {
+  'list-approvals': async (ports, request) => {
+    const { store, clock, site } = ports;
     const caller = request.user;
     const { project, ...query } = request.query;
     if (project !== undefined) await assertProjects(store, caller, [project]);
@@ -96,16 +97,14 @@ export const approvalHandlers = defineHandlers('approvals', {
     const open = page.items.filter(({ expiresAt }) => expiresAt > now);
     const roster = open.length > 0 ? await loadRoster(store, caller.tenant, site) : undefined;
     const details = await Promise.all(
-      open.map((item) =>
-        loadApprovalDetails({ store, site }, item, { roster, viewer: caller.id }).catch(skipUnreadable),
-      ),
+      open.map((item) => loadApprovalDetails(ports, item, { roster, viewer: caller }).catch(skipUnreadable)),
     );
     return ok({ ...page, items: details.filter((item) => item !== undefined) });
   },
-  'get-approval': async ({ store, site }, { user, params }) => {
+  'get-approval': async (ports, { user, params }) => {
     const { tenant } = user;
-    const approvalRequest = await getApprovalRequest(store, tenant, params.approvalRequest);
-    const details = await loadApprovalWithHeader({ store, site }, approvalRequest.value, { viewer: user.id });
+    const approvalRequest = await getApprovalRequest(ports.store, tenant, params.approvalRequest);
+    const details = await loadApprovalWithHeader(ports, approvalRequest.value, { viewer: user });
     return ok(details, { etag: `"${approvalRequest.rev}"` });
   },
 });

@@ -18,11 +18,12 @@ import { defineHandlers, ok } from './handler.ts';
 /** Handlers for reading incidents, their audit logs and their alerts. */
 export const incidentHandlers = defineHandlers('incidents', {
   'list-incidents': async ({ store }, { user, query }) => ok(await listIncidents(store, user.tenant, query)),
-  'get-incident': async ({ store, site }, { user, params }) => {
+  'get-incident': async (ports, { user, params }) => {
+    const { store } = ports;
     const { tenant } = user;
     const id = params.incident;
     const head = await requireItem(store, schemas.incident, keys.incident(tenant, id), `incident ${id}`);
-    const details = await loadIncidentDetails(store, head.value, site);
+    const details = await loadIncidentDetails(store, head.value, { ports, viewer: user });
     const requests = details.approvalRequests.filter(isOpen).flatMap((request) => {
       const proposal = details.proposals.find((item) => item.id === request.proposal);
       const { operations } = details;

@@ -20,11 +20,11 @@ import {
 import { getNotificationKey } from '../approvals/notification-records.ts';
 import { isOpen } from '../approvals/requests.ts';
 import { loadApprovalWithHeader } from '../incidents/approval-details.ts';
+import type { ViewPorts } from '../incidents/request-view.ts';
 import { requiresSso } from '../platform/access/auth/email-sign-in.ts';
 import { coversPlan } from '../platform/access/tenancy/plans.ts';
 import { assertNotSuspended } from '../platform/access/tenancy/tenants.ts';
 import { redactJson } from '../platform/common/redaction.ts';
-import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { loadItem, loadItems, requireItem } from '../platform/store/read.ts';
@@ -36,21 +36,19 @@ import { defineHandlers, ok } from './handler.ts';
  * automatically. The token is sent in the body to keep it out of access logs.
  */
 export const linkHandlers = defineHandlers('links', {
-  'open-link': async ({ store, clock, secrets, site }, { body: input }) => {
+  'open-link': async (ports, { body: input }) => {
+    const { store, clock, secrets } = ports;
     const now = clock.now();
     const parsed = parseApprovalLink(input.link, await secrets.read(linkSecretName), now);
     if (parsed.is === 'forged') throw invalidLinkError('Unauthorized');
     if (parsed.is === 'expired') throw expiredLinkError(parsed.link);
     await assertNotSuspended(store, parsed.link.tenant);
-    return ok(await loadLinkDetails({ store, site }, parsed.link, now));
+    return ok(await loadLinkDetails(ports, parsed.link, now));
   },
 });
 
-async function loadLinkDetails(
-  { store, site }: Pick<Ports, 'store' | 'site'>,
-  link: ApprovalLink,
-  now: string,
-): Promise<OpenLinkResponse> {
+async function loadLinkDetails(ports: ViewPorts, link: ApprovalLink, now: string): Promise<OpenLinkResponse> {
+  const { store, site } = ports;
   const { tenant, incident } = link;
   const approvalRequest = (
     await loadItem(store, anyRequest, keys.approvalRequest(tenant, incident, link.approvalRequest))
@@ -67,7 +65,7 @@ async function loadLinkDetails(
   const pk = incidentPartition(tenant, incident);
   const [storedIncident, details, remediation, notification, decisions] = await Promise.all([
     requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`),
-    loadApprovalWithHeader({ store, site }, approvalRequest),
+    loadApprovalWithHeader(ports, approvalRequest),
     requireItem(
       store,
       schemas.remediation,

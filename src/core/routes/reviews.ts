@@ -41,12 +41,9 @@ export const reviewHandlers = defineHandlers('reviews', {
   },
 });
 
-async function loadActions(
-  { store, clock, site }: RoutePorts<'reviews'>,
-  request: UserRequest<'incident'>,
-): Promise<PendingAction[]> {
+async function loadActions(ports: RoutePorts<'reviews'>, request: UserRequest<'incident'>): Promise<PendingAction[]> {
   const scope = { tenant: request.user.tenant, incident: request.params.incident };
-  return listPendingActions({ store, site }, (await requireIncident(store, scope)).value, clock.now(), request.user.id);
+  return listPendingActions(ports, (await requireIncident(ports.store, scope)).value, ports.clock.now(), request.user);
 }
 
 async function answerAction(

@@ -2,6 +2,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { defaultAlertResolveSeconds } from '../../contracts/config/settings.ts';
 import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
+import { describeHold } from '../../views/remediation/policy.ts';
 import { formatSchedule } from '../../views/remediation/timing.ts';
 import { hasFiringAlerts } from '../alerts/incoming.ts';
 import { queueFollowUpEmails } from '../approvals/outbox.ts';
@@ -64,8 +65,8 @@ export const revalidatePreconditions = defineStep({
     const locks = await prepareLocks(store, proposal);
     if ('blocked' in locks) return commit(store, scope, () => holdPlan(ports, input, locks.blocked));
     // A plan that is still held does not need new evidence.
-    const hold = initial.remediation.value.blockedSince && (await checkStart(ports, initial));
-    if (hold && 'blocked' in hold) return commit(store, scope, () => holdPlan(ports, input, hold.blocked));
+    const held = initial.remediation.value.blockedSince && (await checkStart(ports, initial));
+    if (held && 'hold' in held) return commit(store, scope, () => holdPlan(ports, input, describeHold(held.hold)));
 
     const readers = { ...ports, aws: shareDescriptions(ports.aws) };
     const checks = createCheckContext(readers, proposal, now);
@@ -94,7 +95,7 @@ export const revalidatePreconditions = defineStep({
       });
       if (branch === 'quiet') return awaitProblem(store, context, message, now);
       const start = branch === 'valid' ? await checkStart(ports, context) : { writes: [] };
-      if ('blocked' in start) return holdPlan(ports, input, start.blocked);
+      if ('hold' in start) return holdPlan(ports, input, describeHold(start.hold));
       const update = { ...toRemediationUpdate(branch, message), blockedSince: undefined, quietSince: undefined };
       const writes = await buildRemediationUpdate(store, context, now, update);
       if (branch === 'valid') writes.push(...locks.writes, ...start.writes, await buildBaseline(checks, context));

@@ -9,6 +9,7 @@ import { queueApprovalEmails, queueCallback, queueFollowUpEmails } from '../appr
 import { findOnlyApprover } from '../approvals/quorum.ts';
 import { deriveShortCode, isOpen } from '../approvals/requests.ts';
 import { isSkippable } from '../execution/executors/runbook.ts';
+import { findObjections } from '../incidents/objections.ts';
 import {
   buildRemediationUpdate,
   loadRemediationContext,
@@ -19,7 +20,6 @@ import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { anyRequest, checkUnchanged, createItem, schemas, updateItem } from '../platform/store/schemas.ts';
-import { findObjections } from '../user-steps/objections.ts';
 import { createUserStepRequest, getRequestedSteps } from '../user-steps/request.ts';
 import { defineStep, type StepPorts } from './step.ts';
 

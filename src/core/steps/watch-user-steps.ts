@@ -8,6 +8,7 @@ import { isOpen } from '../approvals/requests.ts';
 import type { StepState } from '../execution/executors/executor.ts';
 import { prepareLocks } from '../execution/locks.ts';
 import { buildResult, getPollDelay } from '../execution/operations.ts';
+import { findObjections } from '../incidents/objections.ts';
 import {
   buildRemediationUpdate,
   loadRemediationContext,
@@ -23,7 +24,6 @@ import { loadItem, requireItem } from '../platform/store/read.ts';
 import { type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { buildVerificationStart, renewBaseline, storeBaseline } from '../user-steps/baseline.ts';
 import { concludeUserSteps, type UserStepResults } from '../user-steps/conclude.ts';
-import { findObjections } from '../user-steps/objections.ts';
 import { observeSteps } from '../user-steps/observe.ts';
 import { isSuggestion } from '../user-steps/request.ts';
 import { defineStep } from './step.ts';

@@ -16,6 +16,7 @@ import { linkSecretName, parseApprovalLink, validateApprovalLink } from '../appr
 import { buildNotificationUpdate, getNotificationKey } from '../approvals/notification-records.ts';
 import { queueCallback, queueFollowUpEmails } from '../approvals/outbox.ts';
 import { formatApprovalName, getApprovalRequest, isOpen, requireProposal } from '../approvals/requests.ts';
+import { findObjections } from '../incidents/objections.ts';
 import { loadRemediationContext } from '../incidents/remediation.ts';
 import { assertCoversPlan } from '../platform/access/tenancy/plans.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
@@ -26,7 +27,6 @@ import { keys } from '../platform/store/keys.ts';
 import { queueAnnouncement } from '../platform/store/outbox.ts';
 import { loadItem, requireItem } from '../platform/store/read.ts';
 import { checkUnchanged, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
-import { findObjections } from './objections.ts';
 import { isSuggestion } from './request.ts';
 
 type Submission<Request> = { user: Principal; name: string; request: Request };

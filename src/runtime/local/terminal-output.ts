@@ -4,7 +4,7 @@ import type { Header } from '../../contracts/incidents/header.ts';
 import type { IncidentOverview } from '../../contracts/incidents/overview.ts';
 import { loadApprovalWithHeader } from '../../core/incidents/approval-details.ts';
 import { loadOverview } from '../../core/incidents/details.ts';
-import type { Ports } from '../../core/platform/ports/ports.ts';
+import type { ViewPorts } from '../../core/incidents/request-view.ts';
 import { keys } from '../../core/platform/store/keys.ts';
 import { loadItem } from '../../core/platform/store/read.ts';
 import { anyRequest, schemas } from '../../core/platform/store/schemas.ts';
@@ -26,7 +26,7 @@ interface EventDetails {
 }
 
 /** Reads what `formatEvent` prints below an event. Most events have nothing. */
-export async function loadEventDetails(ports: Pick<Ports, 'store' | 'site'>, entry: AuditEntry): Promise<EventDetails> {
+export async function loadEventDetails(ports: ViewPorts, entry: AuditEntry): Promise<EventDetails> {
   const { event, tenant, incident: id, subject } = entry;
   if (event === 'approval_requested') {
     const item = await loadItem(ports.store, anyRequest, keys.approvalRequest(tenant, id, subject));
@@ -36,7 +36,7 @@ export async function loadEventDetails(ports: Pick<Ports, 'store' | 'site'>, ent
   if (!['incident_closed', 'incident_escalated', 'incident_needs_no_action'].includes(event)) return {};
   const incident = await loadItem(ports.store, schemas.incident, keys.incident(tenant, id));
   if (incident === undefined) return {};
-  const overview = await loadOverview(ports.store, incident.value, 'users');
+  const overview = await loadOverview(ports, incident.value, 'users');
   const header = describeHeader(incident.value, overview);
   if (event !== 'incident_closed') return { header, overview };
   // The request has shown the evidence, and the verification has printed its verdict.

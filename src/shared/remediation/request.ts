@@ -1,6 +1,10 @@
 // Mendgate waits for users with two records: an approval request, and a request to run steps. They share their IDs.
 
+import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
+import type { ApprovalRequestView } from '../../contracts/api/incidents.ts';
+import { countComments } from '../../contracts/incidents/comments.ts';
 import type { ApprovalRequest, Votes } from '../../contracts/remediation/remediation.ts';
+import type { ExpectedStart } from '../../contracts/remediation/timing.ts';
 import type { UserStepRequest } from '../../contracts/user-steps/request.ts';
 
 /** A request of either type. */
@@ -20,3 +24,14 @@ export function fromBallot(ballot: Ballot): AnyRequest {
   const skip = { approvals, requiredApprovals, approvalsToSkip, skipsStep, approvedAlone };
   return request.skip ? { ...request, skip } : request;
 }
+
+/** Says when a plan starts once it has its approvals. */
+export const getExpectedStart = ({ hold, schedule }: Pick<ApprovalRequestView, 'hold' | 'schedule'>): ExpectedStart =>
+  hold || schedule ? 'later' : 'now';
+
+/** Returns the fields by which a decision says what its user has reviewed. It is refused if any of them has changed. */
+export const getReviewedFields = (request: ApprovalDetails) => ({
+  planHash: request.planHash,
+  seenComments: countComments(request),
+  expectedStart: getExpectedStart(request),
+});

@@ -25,7 +25,9 @@ export function listAnswers(context: PlanContext, readers: Readers = 'users'): A
     { id: 'rejected', label: isUndo ? 'Keep the change' : (confirmation?.rejected.label ?? 'Reject') },
     keep && { id: 'kept', label: keep.label },
   ];
-  return answers.flatMap((answer) => answer || []);
+  // A message outlives the present state, so it keeps its buttons.
+  const refused = readers === 'users' ? Object.keys(context.refusals ?? {}) : [];
+  return answers.flatMap((answer) => (answer && !refused.includes(answer.id) ? answer : []));
 }
 
 /**

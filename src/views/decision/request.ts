@@ -7,7 +7,8 @@ import { capitalize, toSentence } from '../../text/text.ts';
 import { formatUtcMinute } from '../common/time.ts';
 import { planLabels } from '../incidents/lifecycle.ts';
 import { hasVerification } from '../remediation/description.ts';
-import { describeTiming } from '../remediation/timing.ts';
+import { describeHold } from '../remediation/policy.ts';
+import { describeTiming, formatSchedule } from '../remediation/timing.ts';
 import { type Entry, type PlanContext, type Readers, toEntries } from './section.ts';
 import { isAsking, isStale } from './steps.ts';
 
@@ -72,8 +73,28 @@ export function describeRequest(context: PlanContext, readers: Readers, getName 
     ...toEntries('Taken by', takers, { level: 'info' }),
     ...describeQuorum(context),
     ...toEntries('Rollback', describeRollback(context)),
+    ...describeStart(context),
     ...toEntries('Timing', describeTiming(context).join(' '), { isBackground: true }),
-    ...toEntries('Approval is blocked', context.blocker, { level: 'error' }),
+    ...describeRefusals(context),
+  ];
+}
+
+/** Says why an approval would not start the plan at once. */
+export const describeStart = ({ hold, schedule }: PlanContext): Entry[] =>
+  toEntries(
+    'Starts later',
+    [
+      schedule && `An approver scheduled it to start ${formatSchedule(schedule)}.`,
+      hold && `Once approved, the plan waits, because ${describeHold(hold)}.`,
+    ],
+    { level: hold ? 'warning' : 'info' },
+  );
+
+function describeRefusals({ blocker, refusals = {} }: PlanContext): Entry[] {
+  const label = refusals.approved ? 'You cannot approve' : 'Not possible now';
+  return [
+    ...toEntries('Approval is blocked', blocker, { level: 'error' }),
+    ...toEntries(label, [...new Set(Object.values(refusals))], { level: 'info' }),
   ];
 }
 

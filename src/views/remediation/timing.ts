@@ -5,18 +5,16 @@ import { formatUtcMinute } from '../common/time.ts';
 export const formatSchedule = ({ runAt, runBefore }: Schedule): string =>
   `between ${formatUtcMinute(runAt)} and ${formatUtcMinute(runBefore)}`;
 
-/** Returns sentences that tell an approver when the plan starts and who is asked next. */
+/** Returns sentences that tell an approver who is asked next. */
 export function describeTiming(request: {
-  schedule?: Schedule | undefined;
   followUps?: FollowUp[] | undefined;
   escalationLevel?: number | undefined;
 }): string[] {
-  const { schedule, followUps, escalationLevel } = request;
+  const { followUps, escalationLevel } = request;
   const next = followUps?.find(({ escalateTo }) => escalateTo);
   const { users = [], channels = [] } = next?.escalateTo ?? {};
   const names = [...users, ...channels].join(', ');
   return [
-    ...(schedule ? [`An approver scheduled it to start ${formatSchedule(schedule)}.`] : []),
     ...(escalationLevel ? [`The request is overdue and was escalated to level ${escalationLevel}.`] : []),
     ...(next ? [`Without a decision by ${formatUtcMinute(next.at)}, it escalates to ${names}.`] : []),
   ];

@@ -9,6 +9,8 @@ export interface OverviewFacts extends IncidentRecords {
   /** The IDs of other active incidents with the same cause or, without a cause, in the same namespace. */
   related: readonly string[];
   isKillSwitchOn: boolean;
+  /** By proposal ID, what keeps an approved plan from starting. Each text completes "because". */
+  delays: ReadonlyMap<string, string>;
   /** Whether the text may have the output of a step and the measurements of a verdict. Only users may read those. */
   canQuote: boolean;
 }

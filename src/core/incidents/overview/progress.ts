@@ -56,12 +56,7 @@ const describeRelated = ({ incident }: OverviewFacts): string =>
 /** Returns the sentences of the next step that could change a decision about any plan. */
 export function describeCaution(facts: OverviewFacts): string | undefined {
   const { objection } = facts.incident.resolution ?? {};
-  const isStopped = facts.isKillSwitchOn && !describeState(facts).awaitsUserSteps;
-  const sentences = [
-    isStopped && killSwitchText,
-    objection && describeObjection(objection),
-    facts.related.length > 0 && describeRelated(facts),
-  ];
+  const sentences = [objection && describeObjection(objection), facts.related.length > 0 && describeRelated(facts)];
   return sentences.filter(Boolean).join(' ') || undefined;
 }
 
@@ -132,14 +127,21 @@ function describeWaiting(facts: OverviewFacts, { remediation, proposal }: Curren
   const approved = facts.approvalRequests.find(
     (item) => item.proposal === proposal.id && item.status === 'approved' && remediation.status === 'waiting',
   );
-  if (remediation.blockedSince && !remediation.quietSince)
-    return pending('Queued', toSentence(`the plan is ${remediation.reason}`));
-  if (approved?.schedule)
-    return pending('Scheduled', `Wait for the plan to start ${formatSchedule(approved.schedule)}, or cancel it.`);
+  const delay = facts.delays.get(proposal.id);
+  if (approved?.schedule && !remediation.blockedSince) {
+    const period = formatSchedule(approved.schedule);
+    return pending(
+      'Scheduled',
+      delay
+        ? `The plan is scheduled to start ${period}, but will have to wait, because ${delay}.`
+        : `Wait for the plan to start ${period}, or cancel it.`,
+    );
+  }
+  if (delay) return pending('Queued', `The plan is waiting, because ${delay}.`);
   if (remediation.quietSince)
     return pending('Queued', 'Wait: the target is healthy at the moment, and the plan starts if it fails again.');
   if (approved || (proposal.policy?.verdict === 'allow' && !facts.verifications.has(proposal.id)))
-    return pending('Approved', 'Wait for the plan, which starts as soon as no freeze blocks it.');
+    return pending('Approved', 'Wait for the plan, which is about to start.');
   return { state: 'investigating', label: 'Preparing a fix', text: 'Wait while Mendgate checks a plan.' };
 }
 

@@ -40,9 +40,14 @@ function applyDraft(saved: ApprovalRules, { policy, autonomy }: RulesDraft): App
   return { ...saved, policy: policy ?? saved.policy, autonomy: autonomy ?? saved.autonomy };
 }
 
-function toOutcome({ policy: { band, matched, verdict, reason, warning }, freeze }: Decision): PolicyOutcome {
+function toOutcome({ policy: { band, matched, verdict, reason }, freeze }: Decision): PolicyOutcome {
   if (freeze === undefined || verdict === 'refuse') return { band, matched, verdict, reason };
-  return { band, matched, verdict: 'frozen', reason: warning ?? reason };
+  return {
+    band,
+    matched,
+    verdict: 'frozen',
+    reason: `This plan cannot start while ${freeze}. You can approve it to run later.`,
+  };
 }
 
 /**

@@ -107,7 +107,7 @@ export async function buildMessage(
   const request = snapshot.requests.find((item) => item.id === notification.approvalRequest);
   if (request !== undefined) return { ...common, ...(await describeRequest(ports, request, text)) };
 
-  const overview = await loadOverview(ports.store, snapshot.incident, 'channel');
+  const overview = await loadOverview(ports, snapshot.incident, 'channel');
   const header = describeHeader(snapshot.incident, overview);
   const { entries } = describeIncidentMessage({ ...snapshot, header, overview }, text, ports.clock.now());
   const heading =
@@ -188,7 +188,11 @@ export function listChoices(request: ApprovalDetails): NonNullable<ChannelMessag
 }
 
 /** @param news - What a reminder says besides the request. */
-async function describeRequest(ports: Pick<Ports, 'store' | 'site' | 'clock'>, request: AnyRequest, news?: string) {
+async function describeRequest(
+  ports: Pick<Ports, 'store' | 'settings' | 'site' | 'clock'>,
+  request: AnyRequest,
+  news?: string,
+) {
   const { header, ...details } = await loadApprovalWithHeader(ports, request, { readers: 'channel' });
   const { name, planHash, status, userSteps } = details;
   const approvers = await listApprovers(ports.store, request.tenant);

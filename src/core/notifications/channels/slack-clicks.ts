@@ -3,13 +3,14 @@ import type { User } from '../../../contracts/auth/user.ts';
 import { type SlackAccount, type SlackApp, SlackClick, type SlackReply } from '../../../contracts/channels/slack.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { canAccessProject } from '../../../contracts/tenancy/project.ts';
+import { getExpectedStart, getReviewedFields } from '../../../shared/remediation/request.ts';
 import { describeCredential } from '../../../views/auth/principal.ts';
 import { formatPlanLocation } from '../../../views/decision/change.ts';
 import { listRemarks } from '../../../views/decision/remarks.ts';
+import { describeStart } from '../../../views/decision/request.ts';
 import { formatEntry } from '../../../views/decision/section.ts';
 import { safetyLevelLabels, summarizeSafety } from '../../../views/remediation/safety.ts';
 import { requireApprover } from '../../approvals/approvers.ts';
-import { loadCommentCount } from '../../approvals/comments.ts';
 import { assertDecidable } from '../../approvals/decisions.ts';
 import { getApprovalRequest, requireProposal } from '../../approvals/requests.ts';
 import { noSecrets, submitDecision } from '../../approvals/submit.ts';
@@ -75,7 +76,7 @@ export async function handleSlackInteraction(ports: ClickPorts, app: SlackApp, p
 }
 
 async function readAction(
-  { store }: ClickPorts,
+  ports: ClickPorts,
   tenant: string,
   { action_id: action, value }: Action,
 ): Promise<Confirmable> {
@@ -83,32 +84,31 @@ async function readAction(
   if (action === 'confirm') return {};
   if (action === 'propose') return { question: { incident: first, question: second } };
   // The reply is built later, so it shows at least these comments. It also reports a request that cannot be read.
-  const request = await getApprovalRequest(store, tenant, first).catch(() => undefined);
-  const seenComments = request ? await loadCommentCount(store, request.value) : 0;
-  return { vote: { name: first, planHash: second, verdict: action, seenComments } };
+  const reviewed = await getApprovalRequest(ports.store, tenant, first)
+    .then(({ value }) => loadApprovalDetails(ports, value, { readers: 'channel' }))
+    .then(getReviewedFields, () => undefined);
+  return { vote: { ...reviewed, name: first, planHash: second, verdict: action } };
 }
 
-async function askToConfirm(
-  { store, clock, site }: ClickPorts,
-  user: User,
-  vote: Vote,
-  code: string,
-): Promise<SlackReply> {
+async function askToConfirm(ports: ClickPorts, user: User, vote: Vote, code: string): Promise<SlackReply> {
+  const { store, clock } = ports;
   await requireApprover(store, user);
   const { value: approvalRequest } = await getApprovalRequest(store, user.tenant, vote.name);
   if (!canAccessProject(user, approvalRequest.project))
     throw new MendgateError('Forbidden', 'the request is outside your projects', 'Ask an owner for access.');
   const { value: proposal } = await requireProposal(store, approvalRequest);
   assertDecidable({ approvalRequest, proposal, planHash: vote.planHash, now: clock.now() });
-  const details = await loadApprovalDetails({ store, site }, approvalRequest, { readers: 'channel' });
+  const details = await loadApprovalDetails(ports, approvalRequest, { readers: 'channel' });
   const { plan, singleApprover } = details;
   const choice = listChoices(details).find(({ verdict }) => verdict === vote.verdict);
   if (choice === undefined)
     throw new MendgateError('Unprocessable', 'this plan cannot be approved from Slack', 'Review it in the console.');
   const { level } = summarizeSafety(plan);
   const target = [formatPlanLocation(details), plan.target.namespace, plan.target.name].filter(Boolean).join('/');
-  // The message may be older than the setting, and than what teammates said.
-  const remarks = listRemarks(details, 'channel').flatMap(formatEntry);
+  // The message may be older than the settings, and than what teammates said.
+  const remarks = [...listRemarks(details, 'channel'), ...describeStart(details)].flatMap(formatEntry);
+  const startsAtOnce = vote.verdict === 'approved' && !details.confirmation && getExpectedStart(details) === 'now';
+  if (startsAtOnce) remarks.push('It starts as soon as it has its approvals.');
   const mode = singleApprover ? ' in single-approver mode' : '';
   const question = sanitize(
     `Confirm as ${user.name}${mode} (${target}, rated ${safetyLevelLabels[level]}): ${plan.title}`,
@@ -134,8 +134,8 @@ async function confirm(ports: ClickPorts, user: User, account: SlackAccount, cod
       'this confirmation is used or expired',
       'Click the button on the request again.',
     );
-  const { name, planHash, verdict, seenComments } = vote;
-  const request = { planHash, seenComments, ...toDecisionFields(verdict) };
+  const { name, verdict, ...reviewed } = vote;
+  const request = { ...reviewed, ...toDecisionFields(verdict) };
   const principal = { ...user, credential: { method: 'slack' as const, id: account.id } };
   const store = { ...ports.store, via: describeCredential(principal.credential) };
   const { status } = await submitDecision(

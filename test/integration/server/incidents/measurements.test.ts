@@ -66,7 +66,9 @@ test("users get redacted quotes without the readers' own data, and a channel get
     expect(text).toContain('quoted-line');
     expect(text).not.toMatch(/hunter2|reader-data/);
   }
-  expect(JSON.stringify(await loadOverview(store, await server.incident(), 'channel'))).not.toContain('quoted-line');
+  expect(JSON.stringify(await loadOverview(server.ports, await server.incident(), 'channel'))).not.toContain(
+    'quoted-line',
+  );
 });
 
 test('the diagnosis of a reopened incident knows when it was opened, and which workloads had recovered', async () => {

@@ -90,7 +90,7 @@ describe('a stopgap', () => {
     const incident = await server.finish();
     expect(getStatusName(incident)).toBe('mitigated');
     for (const readers of ['users', 'channel'] as const) {
-      const { label, next } = await loadOverview(server.ports.store, incident, readers);
+      const { label, next } = await loadOverview(server.ports, incident, readers);
       expect([label, next.text]).toEqual(['Mitigated', expect.stringContaining(advice)]);
       expect(next.text).not.toContain('manifests');
     }

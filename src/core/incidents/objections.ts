@@ -1,15 +1,14 @@
 import type { Instant } from '../../contracts/common/time.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import type { UserStepRequest } from '../../contracts/user-steps/request.ts';
 import { toSentence } from '../../text/text.ts';
 import { loadRoster } from '../approvals/quorum.ts';
-import type { RemediationContext } from '../incidents/remediation.ts';
 import { decideAgain } from '../learning/track-record.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { getProposalFacts, type PolicyFacts } from '../policy/facts.ts';
 import { findBlockingFreeze } from '../policy/freezes.ts';
 import { isKillSwitchOn } from '../policy/kill-switch.ts';
-import { isSuggestion } from './request.ts';
 
 const killSwitchObjection = 'The kill switch is on.';
 
@@ -21,14 +20,14 @@ type ObjectionPorts = Pick<Ports, 'store' | 'settings'>;
  */
 export async function findObjections(
   ports: ObjectionPorts,
-  context: RemediationContext,
+  context: { incident: { value: Incident }; proposal: { value: Proposal } },
   request: UserStepRequest,
   now: Instant,
 ): Promise<string[]> {
   if (request.userSteps.direction === 'rollback') return [];
   const [proposal, facts] = [context.proposal.value, getProposalFacts(context)];
   return [
-    ...(await (isSuggestion(request) ? listPlanObjections : listFreezes)(ports, proposal, facts, now)),
+    ...(await (request.confirmation ? listFreezes : listPlanObjections)(ports, proposal, facts, now)),
     ...((await isKillSwitchOn(ports.store, proposal.tenant)) ? [killSwitchObjection] : []),
   ];
 }
