@@ -5,7 +5,7 @@ import { type IncidentDetails, listWaitingPlans } from '../../src/contracts/api/
 import type { IncidentOverview } from '../../src/contracts/incidents/overview.ts';
 import { describeRequest } from '../../src/views/decision/request.ts';
 import { toEntries } from '../../src/views/decision/section.ts';
-import { describeHeader } from '../../src/views/incidents/header.ts';
+import { describeHeader, omitShown } from '../../src/views/incidents/header.ts';
 import { getStatusName, incidentLabels } from '../../src/views/incidents/lifecycle.ts';
 import { formatStatus, listExternalLinks } from '../../src/views/incidents/overview.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
@@ -40,6 +40,7 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
   const { incident, overview } = details;
   const plans = listPendingPlans(details, now, me.id);
   const header = plans[0]?.header ?? describeHeader(incident, overview);
+  const { also, seen } = omitShown(overview, header);
   const withdrawn = findWithdrawnSteps(details);
   const status = incidentLabels[getStatusName(incident)];
   // A warning about the search for documents is shown with its results.
@@ -96,8 +97,8 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
         </Fragment>
       ))}
       {canEdit && <Controls details={details} />}
-      <MoreLines label="Also" lines={overview.also} />
-      <MoreLines label="Seen" lines={overview.seen} />
+      <MoreLines label="Also" lines={also} />
+      <MoreLines label="Seen" lines={seen} />
       {warnings.length > 0 && <ReasoningNotes notes={warnings} />}
       {plans.length === 0 && (
         <div className="mg-indented">

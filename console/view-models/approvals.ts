@@ -34,11 +34,9 @@ export function summarizeDecisions(
 type RequestView = IncidentDetails['approvalRequests'][number];
 
 function joinRequest(details: IncidentDetails, request: RequestView, viewer?: string): ApprovalDetails | undefined {
-  const { incident, overview, operations, decisions } = details;
+  const { incident, rejections, operations, decisions } = details;
   const proposal = details.proposals.find(({ id }) => id === request.proposal);
-  return (
-    proposal && toApprovalDetails(request, proposal, incident, { done: overview.done, operations, decisions, viewer })
-  );
+  return proposal && toApprovalDetails(request, proposal, incident, { rejections, operations, decisions, viewer });
 }
 
 /** Returns a plan that no longer waits for an answer, with how its suggestion ended and which of its steps have run. */
@@ -97,10 +95,14 @@ export function listPendingPlans(details: IncidentDetails, now: string, viewer: 
     header: describeHeader(details.incident, details.overview, { ...request, id: request.proposal }),
   }));
   const reasons = plans.map(({ header: { why } }) => listWhyLines({ why, evidence: [] }).join());
+  const shared = plans[0]?.header.evidence.map((item) => JSON.stringify(item)) ?? [];
   return plans.map(({ request, header }, index) => ({
-    // The attempts are those of the incident, so they are listed once.
+    // The attempts and some of the evidence are those of the incident, so they are listed once.
     request: index === 0 ? request : { ...request, earlierAttempts: undefined },
-    header,
+    header:
+      index === 0
+        ? header
+        : { ...header, evidence: header.evidence.filter((item) => !shared.includes(JSON.stringify(item))) },
     hasOwnReason: index > 0 && reasons[index] !== reasons[index - 1],
   }));
 }

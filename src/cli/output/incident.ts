@@ -6,10 +6,10 @@ import { toApprovalDetails } from '../../views/api/approvals.ts';
 import { formatCommitRange } from '../../views/changes/commits.ts';
 import { summarizeChanges } from '../../views/changes/sentence.ts';
 import { formatUtcMinute } from '../../views/common/time.ts';
-import { isAsking } from '../../views/decision/steps.ts';
+import { awaitsDecision, isAsking } from '../../views/decision/steps.ts';
 import { formatCitedLine } from '../../views/diagnosis/evidence.ts';
 import { formatWithResource } from '../../views/diagnosis/observation.ts';
-import { describeHeader, describeWhy, formatContext } from '../../views/incidents/header.ts';
+import { describeHeader, describeWhy, formatContext, omitShown } from '../../views/incidents/header.ts';
 import { getStatusName, incidentLabels } from '../../views/incidents/lifecycle.ts';
 import {
   formatFindingTitle,
@@ -116,24 +116,25 @@ function listIncidentHeaderBlocks(
 /** Lays out a plan that has not started, or that asks something. Its answers take the place of the next step. */
 function listPendingBlocks(
   details: IncidentDetails,
-  { context, request, operations }: CurrentPlan,
+  { proposal, context, request, operations }: CurrentPlan,
   commandPrefix: string,
   options: FormatOptions,
 ): Block[] {
-  const { also, done, next } = details.overview;
+  const { incident, overview } = details;
+  const { done, next } = overview;
+  const { also, seen } = omitShown(overview, describeHeader(incident, overview, proposal));
   const isAsked = request !== undefined && isAsking(request);
   const commands = next.commands
     .filter((command) => !isAsked || !command.endsWith(` ${request.code}`))
     .map((command) => withCommandPrefix(command, commandPrefix));
-  // Once a plan is approved, `done` is also about that plan.
-  const earlierAttempts = isAsked && request.kind !== 'confirmation' && done.length > 0 ? done : undefined;
   return [
     ...toBlocks('Also', also, options),
+    ...toBlocks('Seen', seen, options),
     ...toBlocks('Related', isAsked ? commands : [], withoutWrapping(options)),
-    ...toBlocks('Done', earlierAttempts ? [] : done, options),
+    ...toBlocks('Done', awaitsDecision(context) ? [] : done, options),
     ...listOperationBlocks(operations, options),
     ...listMeasurementBlocks(findLatestVerification(details), options, done),
-    ...listFixBlocks(isAsked ? { ...context, earlierAttempts } : context, options),
+    ...listFixBlocks(context, options),
     ...(isAsked
       ? listAnswerBlocks(request, commandPrefix, options)
       : [...toBlocks('Next', [next.text], options), ...toCommandBlocks(commands, options)]),
@@ -199,11 +200,14 @@ function findCurrentPlan(details: IncidentDetails) {
   };
 }
 
-function findPlan({ incident, proposals, approvalRequests, operations, decisions }: IncidentDetails, id: string) {
+function findPlan(
+  { incident, proposals, approvalRequests, operations, decisions, rejections }: IncidentDetails,
+  id: string,
+) {
   const proposal = proposals.find((item) => item.id === id);
   if (proposal === undefined) return undefined;
   const request = approvalRequests.find((item) => item.proposal === id && !item.acknowledged);
-  const details = request && toApprovalDetails(request, proposal, incident, { operations, decisions });
+  const details = request && toApprovalDetails(request, proposal, incident, { operations, decisions, rejections });
   const own = operations.filter((item) => item.proposal === id);
   return { proposal, context: details ?? { ...proposal, operations: own }, request: details, operations: own };
 }

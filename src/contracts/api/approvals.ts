@@ -4,7 +4,7 @@ import { Problem } from '../common/errors.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { parseInstant } from '../common/time.ts';
 import { StepView } from '../decision/steps.ts';
-import { Comments, countComments } from '../incidents/comments.ts';
+import { Comments, countComments, Rejection } from '../incidents/comments.ts';
 import { Header } from '../incidents/header.ts';
 import { DryRunResult } from '../remediation/plan.ts';
 import { PolicyDecision } from '../remediation/policy.ts';
@@ -224,8 +224,8 @@ export const ApprovalDetails = ApprovalRequestView.extend({
   citations: Proposal.shape.citations,
   edit: Proposal.shape.edit,
   inputError: Proposal.shape.inputError,
-  /** What became of the incident's other plans, oldest first. Set while a plan waits for approval, if there are any. */
-  earlierAttempts: z.array(z.string()).optional(),
+  /** The other plans that were rejected, oldest first. Set while a plan waits for approval, if there are any. */
+  rejections: z.array(Rejection).optional(),
   /** At an open checkpoint, the end of the latest output of an earlier step, with that step's number. */
   previousOutput: z.strictObject({ step: z.int(), text: z.string() }).optional(),
   /** The comments on the incident, if it has any. */

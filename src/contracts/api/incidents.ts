@@ -3,6 +3,7 @@ import { Alert } from '../alerts/alert.ts';
 import { ChangeReport } from '../changes/report.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { AuditEntry, SignedHead } from '../incidents/audit-log.ts';
+import { Rejection } from '../incidents/comments.ts';
 import { Control } from '../incidents/control.ts';
 import { EvidenceItemQuery, EvidencePage } from '../incidents/evidence.ts';
 import { AlertRecord, EvidenceRecord, FindingRecord, Incident } from '../incidents/incident.ts';
@@ -59,6 +60,8 @@ export const ApprovalRequestView = ApprovalRequest.omit({ encryptedToken: true }
   blocker: z.string().optional(),
   /** Set while the request is open, if the plan would not start at once after its approval. */
   hold: Hold.optional(),
+  /** What became of the incident's other plans, oldest first, apart from rejections. Set while a plan waits for approval, if there are any. */
+  earlierAttempts: z.array(z.string()).optional(),
   /** The answers that would be refused now if the signed-in user gave them, each with why, and what to do. */
   refusals: z.partialRecord(z.enum(['approved', 'skipped', 'rejected']), z.string()).optional(),
 });
@@ -108,6 +111,8 @@ export const IncidentDetails = z.strictObject({
   proposals: z.array(Proposal),
   approvalRequests: z.array(ApprovalRequestView),
   decisions: z.array(Decision),
+  /** Its rejected plans, and those of the incidents that its alerts came from, oldest first. None is proposed again unasked. */
+  rejections: z.array(Rejection).optional(),
   operations: z.array(OperationRecord),
   /** By proposal ID, for the last 10 plans that have started. Names and messages can quote logs. */
   verifications: z.record(z.string(), VerificationView).optional(),

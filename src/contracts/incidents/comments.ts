@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { Instant } from '../common/time.ts';
+import { Target } from '../remediation/plan.ts';
 
 /** Holds over a hundred short comments, and keeps a page of 200 incidents below Lambda's limit of 6 MB. */
 const maxCommentsBytes = 20_000;
@@ -12,6 +13,22 @@ const Comment = z.strictObject({
   incident: z.string().optional(),
 });
 type Comment = z.infer<typeof Comment>;
+
+/** A plan that an approver has rejected. */
+export const Rejection = z.strictObject({
+  proposal: z.string(),
+  /** The title of the plan. */
+  title: z.string(),
+  /** The ID of its action. */
+  action: z.string(),
+  target: Target,
+  by: z.string(),
+  at: Instant,
+  reason: z.string().optional(),
+  /** The incident on which it was rejected, if a merge or a split has brought alerts from there. */
+  incident: z.string().optional(),
+});
+export type Rejection = z.infer<typeof Rejection>;
 
 /** The comments that approvers are shown. The audit log also has those that did not fit. Their text is untrusted. */
 export const Comments = z.strictObject({

@@ -134,8 +134,8 @@ export const Incident = z.strictObject({
   /** When the problem returned, after a recovery or by a rollback. Alerts that resolved before then do not end the incident. */
   recurredAt: Instant.optional(),
   /**
-   * When a user last restarted the investigation, or an alert did long after the incident had closed. Fixes that were
-   * rejected or failed before may be offered again.
+   * When a user last restarted the investigation, or an alert did long after the incident had closed. Fixes that
+   * failed before may be offered again.
    */
   restartedAt: Instant.optional(),
   /** Set if the incident was closed without a fix. A re-fired alert can then reopen it. */
@@ -149,6 +149,8 @@ export const Incident = z.strictObject({
   /** The users whose questions led to a plan. A model sees earlier plans, so they are authors of its later ones too. */
   askedBy: z.array(z.string()).optional(),
   comments: Comments.optional(),
+  /** The incidents whose rejections stand here too, because a merge or a split has brought alerts from them. */
+  rejectionsFrom: z.array(z.string()).optional(),
   assignee: z.string().optional(),
   acknowledged: z.strictObject({ by: z.string(), at: Instant }).optional(),
   /** The last escalation, so that users are not notified of the same one again. */

@@ -58,6 +58,8 @@ export const IncidentOverview = z.strictObject({
   confidence: z.number().min(0).max(1).optional(),
   /** The observations that add most to the cause, or that matter most without one. Empty once the incident is over. */
   seen: z.array(z.string()),
+  /** The items of `seen` that a decision depends on, such as the application's own error. They are shown above a plan. */
+  decisive: z.array(Exhibit).optional(),
   /** One entry for each attempt or decision, oldest first. */
   done: z.array(z.string()),
   /** No command changes the target without an approval. Their arguments are quoted for a POSIX shell. */
@@ -81,5 +83,5 @@ nameSchema({ IncidentOverview }, 'What is broken and where, why, what was done, 
 /** The part of an overview that a finding gives without an incident. `diagnose` shows one for each problem. */
 export type ProblemSummary = Pick<
   IncidentOverview,
-  'title' | 'where' | 'why' | 'isFromLlm' | 'evidence' | 'confidence' | 'seen' | 'next'
+  'title' | 'where' | 'why' | 'isFromLlm' | 'evidence' | 'confidence' | 'seen' | 'decisive' | 'next'
 >;

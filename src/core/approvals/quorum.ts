@@ -163,7 +163,7 @@ function suggestRemedy(
   const turnOn =
     'turn on single-approver mode under Settings > Approval rules, or with `mendgate config set workflow singleApprover=true`';
   if (only !== undefined && only === terms.onlyApprover) return `To approve it alone, ${turnOn}.`;
-  const again = `reject this plan and ${proposal.submission ? 'submit it' : 'investigate'} again`;
+  const again = proposal.submission ? 'reject this plan and submit it again' : 'investigate the incident again';
   if (only === undefined && available > 0)
     return `To approve it now, ${describeLowering([proposal.plan.action.risk], available)}. Then ${again}. To keep the number, add approvers who sign in by email or single sign-on instead.`;
   if (only === undefined)

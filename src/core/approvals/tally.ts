@@ -158,7 +158,7 @@ async function assertApprovable(
     new MendgateError(
       'Conflict',
       `this plan cannot be approved: ${reason}`,
-      'The request is still pending. Reject it, and investigate the incident again to get a new plan.',
+      'The request is still pending. Investigate the incident again to get a new plan.',
     );
   if (kind !== 'plan_approval' || skipStep) throw refuse('the request does not ask for its approval');
   const inconsistency = await checkConsistency(ports, proposal);

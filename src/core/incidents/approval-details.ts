@@ -3,11 +3,11 @@ import type { ApprovalRequestView } from '../../contracts/api/incidents.ts';
 import { type ChildMapper, mapChildren, omitField } from '../../contracts/common/json.ts';
 import type { Header } from '../../contracts/incidents/header.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import type { AnyRequest } from '../../shared/remediation/request.ts';
 import { toApprovalDetails } from '../../views/api/approvals.ts';
+import { awaitsDecision } from '../../views/decision/steps.ts';
 import { describeHeader } from '../../views/incidents/header.ts';
-import { isOpen, requireProposal } from '../approvals/requests.ts';
+import { requireProposal } from '../approvals/requests.ts';
 import { loadProposalOperations } from '../execution/operation-records.ts';
 import { presentPlan } from '../planning/diff.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
@@ -15,7 +15,8 @@ import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { listItems, requireItem } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
-import { loadOverview } from './details.ts';
+import { loadFacts, loadOverview } from './details.ts';
+import { listEarlierAttempts } from './overview/attempts.ts';
 import { type Audience, toRequestView, type ViewPorts } from './request-view.ts';
 
 type Readers = Parameters<typeof loadOverview>[2];
@@ -38,13 +39,14 @@ export async function loadApprovalDetails(
   ]);
   const plan = presentPlan(proposal.plan);
   const view = await toRequestView(ports, { request, proposal, incident }, audience);
-  const done = isOpen(request) ? await loadDone(ports, incident, proposal, readers) : [];
+  const facts = awaitsDecision(view) ? await loadHistory(store, incident, readers) : undefined;
+  const earlierAttempts = facts && listEarlierAttempts(facts, proposal.id);
   // Every reader must know which steps a rollback would undo. Such a question shows the output of none.
   const needsOperations = readers === 'users' || request.confirmation?.approved.next === 'roll_back';
   const operations = request.confirmation && needsOperations ? await loadProposalOperations(store, proposal) : [];
   const decisions = await loadDecisions(store, view);
-  const records = { done, operations, decisions, viewer: audience.viewer?.id };
-  const details = toApprovalDetails(view, { ...proposal, plan }, incident, records);
+  const records = { rejections: facts?.rejections, operations, decisions, viewer: audience.viewer?.id };
+  const details = toApprovalDetails({ ...view, earlierAttempts }, { ...proposal, plan }, incident, records);
   return omitObjectedCommands(details, [details]);
 }
 
@@ -70,19 +72,14 @@ async function loadDecisions(store: Store, { tenant, incident, approvals, questi
   return stored.map(({ value }) => value);
 }
 
-/** An overview takes many reads, which a list of first attempts does not need. */
-async function loadDone(ports: ViewPorts, incident: Incident, proposal: Proposal, readers: Readers): Promise<string[]> {
-  const { store } = ports;
-  const pk = incidentPartition(incident.tenant, incident.id);
-  const proposals = await listItems(store, schemas.proposal, pk, prefixes.proposal);
-  if (proposals.length <= 1) return [];
-  const remediations = (await listItems(store, schemas.remediation, pk, prefixes.remediation)).map(
-    ({ value }) => value,
-  );
-  const own = remediations.find(({ id }) => id === proposal.remediation);
-  // Plans that were opened together, as by one submission, are not earlier attempts of each other.
-  const siblings = remediations.filter((item) => item !== own && item.openedAt === own?.openedAt).map(({ id }) => id);
-  return (await loadOverview(ports, incident, readers, siblings)).done;
+/** These facts take many reads, which a list of first attempts does not need. */
+async function loadHistory(store: Store, incident: Incident, readers: Readers) {
+  const { items } = await store.query({
+    pk: incidentPartition(incident.tenant, incident.id),
+    prefix: prefixes.proposal,
+    limit: 2,
+  });
+  return items.length > 1 || incident.rejectionsFrom ? loadFacts(store, incident, readers === 'users') : undefined;
 }
 
 /**

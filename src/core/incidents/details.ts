@@ -5,11 +5,13 @@ import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import type { IncidentOverview } from '../../contracts/incidents/overview.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import type { AnyRequest } from '../../shared/remediation/request.ts';
+import { awaitsDecision } from '../../views/decision/steps.ts';
 import { describeHold } from '../../views/remediation/policy.ts';
 import { toRequestFields } from '../approvals/views.ts';
 import { prepareLocks } from '../execution/locks.ts';
 import { loadIncidentOperations } from '../execution/operation-records.ts';
 import { loadEpisodes } from '../learning/memory.ts';
+import { loadRejections } from '../learning/rejections.ts';
 import { presentPlan } from '../planning/diff.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
@@ -21,6 +23,7 @@ import { loadTemporaryChanges } from '../temporary-changes/records.ts';
 import { addSeparateTriage, deriveSummary } from './answers/triage.ts';
 import { loadIncidentChanges } from './changes.ts';
 import { listControls } from './controls/list.ts';
+import { listEarlierAttempts } from './overview/attempts.ts';
 import type { OverviewFacts } from './overview/facts.ts';
 import { buildOverview } from './overview/overview.ts';
 import { loadReading } from './readings.ts';
@@ -54,8 +57,8 @@ export async function loadIncidentDetails(
   incident: Incident,
   present?: Present,
 ): Promise<IncidentDetails> {
-  const { delays, ...records } = await loadRecords(store, incident, present);
-  const facts = { ...records, delays, verifications: await loadVerifications(store, records) };
+  const facts = await loadFacts(store, incident, true, present);
+  const { delays: _delays, related: _related, isKillSwitchOn: _isStopped, canQuote: _canQuote, ...records } = facts;
   // Repeated alerts are stored only as a count on their fingerprint.
   const repeats = await Promise.all(
     [...new Set(records.alerts.map(({ fingerprint }) => fingerprint))].map(async (hash) => {
@@ -64,7 +67,7 @@ export async function loadIncidentDetails(
     }),
   );
   const counts = new Map(repeats);
-  const overview = await summarize(store, facts, true);
+  const overview = buildOverview(facts);
   const reasoning = await addSeparateTriage(store, incident, records.reasoning);
   const summary = deriveSummary(incident, overview, reasoning?.triage);
   return {
@@ -72,6 +75,9 @@ export async function loadIncidentDetails(
     ...(reasoning && { reasoning }),
     ...(summary && { summary }),
     alerts: records.alerts.map((alert) => ({ ...alert, count: counts.get(alert.fingerprint) ?? 1 })),
+    approvalRequests: records.approvalRequests.map((request) =>
+      awaitsDecision(request) ? { ...request, earlierAttempts: listEarlierAttempts(facts, request.proposal) } : request,
+    ),
     overview,
     controls: listControls(facts),
     verifications: toVerificationViews(facts.verifications),
@@ -79,34 +85,33 @@ export async function loadIncidentDetails(
 }
 
 /** Loads an incident's overview for a notification. The members of a channel need not be users, so they get no output of a step. */
-export async function loadOverview(
+export const loadOverview = async (
   ports: ViewPorts,
   incident: Incident,
   readers: 'users' | 'channel',
-  omittedRemediations: readonly string[] = [],
-): Promise<IncidentOverview> {
-  const { store } = ports;
-  const all = await loadRecords(store, incident, { ports });
-  const proposals = all.proposals.filter(({ remediation }) => !omittedRemediations.includes(remediation));
-  const records = { ...all, proposals };
-  return summarize(store, { ...records, verifications: await loadVerifications(store, records) }, readers === 'users');
-}
+): Promise<IncidentOverview> => buildOverview(await loadFacts(ports.store, incident, readers === 'users', { ports }));
 
-type StoredFacts = IncidentRecords & Pick<OverviewFacts, 'verifications' | 'delays'>;
-
-async function summarize(store: Store, records: StoredFacts, canQuote: boolean): Promise<IncidentOverview> {
-  const { tenant, status, source } = records.incident;
+/** Loads what an overview is derived from. */
+export async function loadFacts(
+  store: Store,
+  incident: Incident,
+  canQuote: boolean,
+  present?: Present,
+): Promise<OverviewFacts> {
+  const { tenant, status, source } = incident;
+  const records = await loadRecords(store, incident, present);
   const isStopped = (status === 'waiting' || status === 'running') && (await isKillSwitchOn(store, tenant));
   // Any other incident would have been merged.
-  const related = source === 'manual' && !hasEnded(status) ? await listRelatedIncidents(store, records.incident) : [];
-  return buildOverview({ ...records, related, isKillSwitchOn: isStopped, canQuote });
+  const related = source === 'manual' && !hasEnded(status) ? await listRelatedIncidents(store, incident) : [];
+  const verifications = await loadVerifications(store, records);
+  return { ...records, verifications, related, isKillSwitchOn: isStopped, canQuote };
 }
 
 async function loadRecords(
   store: Store,
   incident: Incident,
   present?: Present,
-): Promise<Omit<StoredFacts, 'verifications'>> {
+): Promise<IncidentRecords & Pick<OverviewFacts, 'delays'>> {
   const pk = incidentPartition(incident.tenant, incident.id);
   const [alerts, evidence, findings, remediations, proposals, approvalRequests, decisions, operations] =
     await Promise.all([
@@ -135,6 +140,7 @@ async function loadRecords(
       ? toRequestView(present.ports, { request, proposal, incident }, present)
       : toRequestFields(request);
   };
+  const rejections = await loadRejections(store, incident);
   const requests = await Promise.all(values(approvalRequests).map(toView));
   const waiting = values(proposals).filter(({ id }) =>
     values(remediations).some(({ proposal, status }) => proposal === id && ['planning', 'waiting'].includes(status)),
@@ -161,6 +167,7 @@ async function loadRecords(
     temporaryChanges: values(await loadTemporaryChanges(store, incident.tenant, incident.id)),
     delays: present ? await loadDelays(present.ports, incident, waiting, requests) : new Map(),
     decisions: values(decisions),
+    ...(rejections.length > 0 && { rejections }),
     operations: values(operations),
   };
 }

@@ -8,6 +8,7 @@ import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import { formatCount } from '../../text/text.ts';
 import { getStatusName, incidentLabels } from '../../views/incidents/lifecycle.ts';
 import { markDirty, markGuessedAlerts, maxAlertsPerTransaction, takeAlertBatch } from '../alerts/incoming.ts';
+import { carryRejections } from '../learning/rejections.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { buildLogWrites, commit } from '../platform/store/commit.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
@@ -151,6 +152,7 @@ async function buildMergeWrites(store: Store, merge: Merge, { source, target }: 
       ...(isManual && { hasUserAlerts: true }),
       ...(source.value.hasGuessedAlerts && { hasGuessedAlerts: true }),
       comments: copyComments(source.value, target.value.comments),
+      rejectionsFrom: await carryRejections(store, source.value, target.value),
       title: merge.title ?? target.value.title,
       triage: raiseSeverity(target.value.triage, source.value.triage?.severity),
       updatedAt: now,

@@ -48,7 +48,11 @@ export function claimResolutionCheck(stored: Stored<Incident>, resolvedAt: Insta
 export function describeRemainingFinding(incident: Incident, present: readonly Finding[]): string | undefined {
   const toKey = ({ cause, object }: Finding) => `${cause.id} ${toTargetKey(object)}`;
   const remaining = listRepeatableFindings(incident).find((finding) => present.map(toKey).includes(toKey(finding)));
-  return remaining && `Mendgate still finds "${formatFindingTitle(remaining)}"`;
+  // A model may have explained the rule's finding in another way.
+  const merged = incident.diagnosis?.findings.find(
+    ({ mergedFrom }) => remaining && mergedFrom?.some((part) => toKey(part) === toKey(remaining)),
+  );
+  return remaining && `Mendgate still finds "${formatFindingTitle(merged ?? remaining)}"`;
 }
 
 /** Returns the reason for closing an incident whose alerts have resolved. */

@@ -15,6 +15,7 @@ import type { Ports } from '../platform/ports/ports.ts';
 import { hashFix, toProblem } from './fixes.ts';
 import { type History, loadHistory, type Selection } from './history.ts';
 import { rankPlans, type UnrankedPlan } from './rank.ts';
+import { loadRejectedFixes } from './rejections.ts';
 import { findInputObstacle, findReadObstacle, findRepeat, listSpentFixes } from './spent-fixes.ts';
 
 type SelectionPorts = Pick<Ports, 'store' | 'settings'>;
@@ -30,14 +31,20 @@ export async function selectBestPlan(ports: SelectionPorts, options: SelectOptio
   // The history is kept by object, but a model can attach the same change to a finding on another one.
   const earlier = isFromRules && !options.isFollowUp ? [] : await listSpentFixes(ports.store, incident);
   // Unless this investigation follows the refusal at once, a user may have removed its reason.
-  const spent = earlier.filter(({ result }) => options.isFollowUp || result !== 'refused');
+  const tried = earlier.filter(({ result }) => options.isFollowUp || result !== 'refused');
+  const rejected = (await loadRejectedFixes(ports.store, incident)).flatMap(({ plans }) =>
+    plans.map((plan) => ({ plan, result: 'rejected' as const })),
+  );
+  const spent = [...tried, ...rejected];
   const sendLogs = await maySendLogs(ports.settings, incident.tenant);
   const findObstacle = (plan: Plan) =>
     findRepeat(plan, spent) ?? findInputObstacle(plan, spent) ?? findReadObstacle(plan, spent, sendLogs);
   const isChangeBlamed = blamed.length > 0;
   const rank = (built: Plan[]) => {
     const plans = built.filter((plan) => findObstacle(plan) === undefined);
-    const recalled = canRecall ? recallFixes(history, built, options) : [];
+    const recalled = canRecall
+      ? recallFixes(history, built, options).filter(({ plan }) => !findRepeat(plan, rejected))
+      : [];
     const derived = plans.map((plan) => ({ plan, removesBlamedChange: isChangeBlamed && plan.reverses !== undefined }));
     const ranked = rankPlans([...derived, ...recalled], history);
     return { ...ranked, refusals: [...built.flatMap((plan) => findObstacle(plan) ?? []), ...ranked.refusals] };

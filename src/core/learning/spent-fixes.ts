@@ -30,7 +30,7 @@ export interface SpentFix {
 export const getDryRunRefusal = ({ dryRun }: Proposal): string | undefined =>
   dryRun?.ok === false ? (dryRun.forward.ok ? dryRun.rollback : dryRun.forward).message : undefined;
 
-/** Lists the plans that are spent since a user last restarted the incident, oldest first. */
+/** Lists the plans that have run or were refused since a user last restarted the incident, oldest first. */
 export async function listSpentFixes(store: Store, { tenant, id, restartedAt = '' }: Incident): Promise<SpentFix[]> {
   const [proposals, remediations, episodes] = await Promise.all([
     loadItems(store, schemas.proposal, incidentPartition(tenant, id), prefixes.proposal),
@@ -48,21 +48,12 @@ export async function listSpentFixes(store: Store, { tenant, id, restartedAt = '
       if (remediations.some(({ value }) => value.proposal === proposal.id && value.outcome === 'kept'))
         return [{ plan, result: episode && hasFailed(episode) && !plan.isRestore ? 'useless' : 'kept' }];
       if (episode && hasFailed(episode)) return [{ plan, result: 'failed' }];
-      // The approver did not want the plan as it was before their edit either.
-      if (proposal.status === 'rejected')
-        return listVersions(proposal, all).map((version) => ({ plan: version, result: 'rejected' }));
       // A later plan may have removed what refused this one.
       const isOutdated = all.some(({ status, createdAt }) => status === 'executed' && createdAt > proposal.createdAt);
       const refusal = getDryRunRefusal(proposal);
       if (refusal === undefined || isOutdated) return [];
       return [{ plan, result: 'refused', failedWebhook: findFailedWebhook(refusal) }];
     });
-}
-
-/** Lists a proposal's plan and the plans that it was edited from, oldest first. */
-function listVersions({ plan, edit }: Proposal, proposals: readonly Proposal[]): Plan[] {
-  const original = proposals.find(({ id }) => id === edit?.proposal);
-  return [...(original ? listVersions(original, proposals) : []), plan];
 }
 
 const outcomes: Record<SpentFix['result'], string> = {

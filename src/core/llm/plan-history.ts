@@ -14,7 +14,14 @@ import { maskText } from '../platform/common/masking.ts';
 /** The records that say what became of an incident's plans. */
 export type PlanHistory = Pick<
   IncidentDetails,
-  'proposals' | 'remediations' | 'approvalRequests' | 'decisions' | 'operations' | 'episodes' | 'verifications'
+  | 'proposals'
+  | 'remediations'
+  | 'approvalRequests'
+  | 'decisions'
+  | 'operations'
+  | 'episodes'
+  | 'verifications'
+  | 'rejections'
 >;
 
 /** A text for a model, and the label that users see above a quote from it. */
@@ -56,7 +63,13 @@ const listOperations = ({ id, plan }: Proposal, { operations }: PlanHistory): Op
  * @param sendLogs - The value of the setting `llm.sendLogs`. A result, and a reflection on it, can quote a log.
  */
 export function describePlans(history: PlanHistory, sendLogs: boolean): Passage[] {
-  return listProposals(history).map((proposal) => {
+  const carried = (history.rejections ?? [])
+    .filter(({ incident }) => incident !== undefined)
+    .map(({ title, action, target, reason }) => {
+      const text = `${title} (${action} on ${formatResource(target)})\n${explain('It did not run. An approver rejected it', reason)}`;
+      return { from: earlierPlanLabel, text: maskText(text) };
+    });
+  const own = listProposals(history).map((proposal) => {
     const { title, action, target } = proposal.plan;
     const call = `${action.id} on ${formatResource(target)} ${JSON.stringify(action.params)}`;
     const operations = listOperations(proposal, history);
@@ -68,6 +81,7 @@ export function describePlans(history: PlanHistory, sendLogs: boolean): Passage[
     ];
     return { from: earlierPlanLabel, text: maskText(lines.join('\n')) };
   });
+  return [...carried, ...own];
 }
 
 /**

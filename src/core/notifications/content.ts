@@ -49,7 +49,9 @@ export function describeRequestMessage(header: Header, decision: DecisionView, a
       level,
       changes,
       steps: [...inputs, ...steps.map((step) => formatStep(step, steps))],
-      notices: [...notices, ...runner],
+      notices: [...notices, ...runner].map((entry) =>
+        entry.isBackground ? { ...entry, lines: entry.lines.map(hideCommands) } : entry,
+      ),
     },
   };
 }

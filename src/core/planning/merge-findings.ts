@@ -29,7 +29,7 @@ const addRanks = (findings: readonly Finding[]): Finding[] =>
 
 /**
  * The rules have already told their faults apart, so the LLM's finding matches only the closest one. It also replaces
- * the explanations of its outage that are weak, or whose fix it has rejected for another.
+ * the explanations of its outage that are weak, or whose every fix it opposes.
  */
 function selectSameFault(own: Finding, rules: readonly Finding[]): Finding[] {
   // On AWS, every finding explains the incident's alarms, whichever resource it is about.
@@ -44,8 +44,7 @@ function selectSameFault(own: Finding, rules: readonly Finding[]): Finding[] {
     ...related.filter((rule) => affects(own, rule) || affects(rule, own)),
     ...related.filter(isOpposed),
   ];
-  const hasPlan = findRecommended([own, ...rules]) !== undefined;
-  const replaced = related.filter((rule) => !isDecisive(rule) || (hasPlan && isOpposed(rule)));
+  const replaced = related.filter((rule) => !isDecisive(rule) || isOpposed(rule));
   return rules.filter((rule) => rule === closest || isRecommended(rule) || replaced.includes(rule));
 }
 

@@ -1,5 +1,6 @@
 import { ApprovalDetails } from '../../contracts/api/approvals.ts';
 import { ApprovalRequestView } from '../../contracts/api/incidents.ts';
+import type { Rejection } from '../../contracts/incidents/comments.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import {
   compareOperations,
@@ -8,12 +9,11 @@ import {
   Proposal,
 } from '../../contracts/remediation/remediation.ts';
 import { listUnacknowledged } from '../../contracts/user-steps/request.ts';
-import { describeSteps } from '../decision/steps.ts';
+import { awaitsDecision, describeSteps } from '../decision/steps.ts';
 
 /** What else is known about a request. */
 interface RequestRecords {
-  /** From the incident's overview. */
-  done?: string[];
+  rejections?: Rejection[] | undefined;
   /** Pass them only for a reader who may see the output of commands. */
   operations?: readonly OperationRecord[];
   decisions?: readonly Decision[];
@@ -26,7 +26,7 @@ export function toApprovalDetails(
   request: ApprovalRequestView,
   proposal: Proposal,
   { triage, comments }: Pick<Incident, 'triage' | 'comments'>,
-  { done = [], operations = [], decisions = [], viewer }: RequestRecords = {},
+  { rejections, operations = [], decisions = [], viewer }: RequestRecords = {},
 ): ApprovalDetails {
   const {
     cluster,
@@ -57,8 +57,7 @@ export function toApprovalDetails(
     citations,
     edit,
     inputError,
-    // The overview of a plan that has started describes that plan too.
-    earlierAttempts: request.kind !== 'confirmation' && done.length > 0 ? done : undefined,
+    rejections: awaitsDecision(request) ? rejections : undefined,
     previousOutput: findPreviousOutput(request, ownOperations),
     comments,
     votes: listVotes(request, decisions),

@@ -38,7 +38,10 @@ export function describeChange(context: PlanContext, readers: Readers): ChangeVi
   // A diff that is cut can leave out a whole object.
   const mayHideStep = steps.length > 1 && changes.some(({ whole }) => whole?.isCut);
   const isToldByDiff =
-    kind !== 'confirmation' && !mayHideStep && steps.every(({ isReference }) => isReference) && isAllInDiff(plan);
+    kind !== 'confirmation' &&
+    !mayHideStep &&
+    steps.every(({ isReference }) => isReference) &&
+    (isAllInDiff(plan) || isToldByTitle(plan));
   return {
     changes: [
       ...(output ? [{ label: `Output of step ${output.step}`, text: output.text, isOutput: true }] : []),
@@ -68,6 +71,10 @@ export const isAllInDiff = ({ diff, steps }: Plan): boolean =>
   steps.every(
     ({ type, effect }) => (type === 'kubernetes.patch' || type === 'kubernetes.create') && effect !== 'lossy',
   );
+
+/** Whether the only step of a plan would repeat its title. The risks say if it cannot be undone. */
+const isToldByTitle = ({ title, diff, steps: [step, ...others], finalSteps = [] }: Plan): boolean =>
+  diff !== '' && step?.title === title && step.effect !== 'lossy' && others.length + finalSteps.length === 0;
 
 /** Lists what a plan runs besides its diff: its hosts, and for a message its runbook. */
 export const describeScope = ({ plan }: PlanContext, readers: Readers): Entry[] => [

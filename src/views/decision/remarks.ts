@@ -18,7 +18,7 @@ const messageLimits = { remarks: 10, lineLength: 500 };
 const noLimits = { remarks: Number.POSITIVE_INFINITY, lineLength: Number.POSITIVE_INFINITY };
 
 /**
- * Lists what teammates said, oldest first: comments on the incident, and the votes, questions, answer and edit of a
+ * Lists what teammates said, oldest first: comments on the incident, rejections of other plans, and the votes, questions, answer and edit of a
  * request. A warning comes first if anything is left out or cut.
  *
  * @param getName - Returns the name to show for a user ID.
@@ -26,7 +26,7 @@ const noLimits = { remarks: Number.POSITIVE_INFINITY, lineLength: Number.POSITIV
 export function listRemarks(context: PlanContext, readers: Readers, getName = (id: string) => id): Entry[] {
   const limits = readers === 'users' ? noLimits : messageLimits;
   const discussion = [...listComments(context), ...listQuestionsAndAnswer(context)];
-  const all = [...discussion, ...listVotes(context), ...describeEdit(context, readers)];
+  const all = [...discussion, ...listRejections(context), ...listVotes(context), ...describeEdit(context, readers)];
   all.sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
   const shown = fitRemarks(all, limits.remarks, ({ length }) => length);
 
@@ -62,6 +62,18 @@ function listComments({ comments }: PlanContext): Remark[] {
     // A comment from another incident, such as "Safe to approve", may be about another plan.
     const verb = comment.incident ? `commented on incident ${shortenIncidentId(comment.incident)}` : 'commented';
     return toRemark(comment, verb, comment.text);
+  });
+}
+
+function listRejections({ rejections = [], plan }: PlanContext): Remark[] {
+  return rejections.map((rejection) => {
+    const { title, incident, reason } = rejection;
+    const fix = title === plan.title ? 'this fix before' : `"${truncateText(sanitizeLine(title), 120)}"`;
+    return toRemark(
+      rejection,
+      `rejected ${fix}${incident ? ` on incident ${shortenIncidentId(incident)}` : ''}`,
+      reason,
+    );
   });
 }
 

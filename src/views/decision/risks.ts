@@ -90,7 +90,9 @@ function listObjections({ plan: { opinion, reverses, weakLink }, policy, dryRun,
 function listRollbackLimits({ plan, dryRun }: PlanContext): Entry[] {
   // The warning about a command says whether it has an undo.
   const irreversible = plan.steps.filter((step) => isIrreversible(step) && step.type !== 'command');
-  const titles = irreversible.map(({ title }) => title).join('; ');
+  const titles = irreversible
+    .map(({ title }) => (title === plan.title ? 'Mendgate has no undo for this fix.' : title))
+    .join('; ');
   const isRollbackInDoubt = dryRun?.rollback.ok === false && plan.steps.some(hasRollback);
   return [
     ...toEntries('Cannot be rolled back', titles, irreversible.every(isPodRemoval) ? info : warning),

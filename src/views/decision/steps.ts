@@ -33,6 +33,10 @@ export type StepContext = LocatedPlan &
 export const isAsking = ({ kind, status = 'pending' }: Pick<StepContext, 'kind' | 'status'>): boolean =>
   kind !== undefined && (status === 'pending' || status === 'info_needed');
 
+/** Whether a request is open, and about a plan that has not started. */
+export const awaitsDecision = (request: Pick<StepContext, 'kind' | 'status'>): boolean =>
+  isAsking(request) && request.kind !== 'confirmation';
+
 /** Whether a plan no longer fits its target, or another plan has taken its place. */
 export const isStale = ({ status }: Pick<StepContext, 'status'>): boolean =>
   status === 'withdrawn' || status === 'superseded' || status === 'invalidated';

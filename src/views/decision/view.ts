@@ -40,14 +40,11 @@ export function describeDecision(
   readers: Readers = 'users',
   getName?: (id: string) => string,
 ): DecisionView {
-  const { plan, earlierAttempts } = context;
+  const { plan, earlierAttempts = [] } = context;
   const change = describeChange(context, readers);
   const showsDiff = change.changes.some(({ isDiff, whole }) => isDiff && !whole?.isCut);
   return {
-    background: [
-      ...describeUndoReason(context, readers),
-      ...toEntries('Earlier attempts', earlierAttempts && summarizeAttempts(earlierAttempts), { level: 'info' }),
-    ],
+    background: describeUndoReason(context, readers),
     title: formatFixTitle(context),
     level: summarizeSafety(plan).level,
     ...change,
@@ -58,6 +55,7 @@ export function describeDecision(
       ...describeScope(context, readers),
       ...listRisks(context, readers, showsDiff),
       ...describeIntent(context),
+      ...toEntries('Earlier', summarizeAttempts(earlierAttempts), { isBackground: true }),
       ...listRemarks(context, readers, getName),
       ...describeRequest(context, readers, getName),
     ],
@@ -86,10 +84,9 @@ function describeRequester({ submittedBy, submitterToken: token, askedBy }: Plan
 
 const maxAttempts = 3;
 
-function summarizeAttempts(attempts: readonly string[]): string {
+function summarizeAttempts(attempts: readonly string[]): string[] {
   const omitted = attempts.length - maxAttempts;
-  const latest = attempts.slice(-maxAttempts).join(' ');
-  return omitted > 0 ? `${latest} The incident lists ${omitted} more.` : latest;
+  return [...(omitted > 0 ? [`The incident's timeline has ${omitted} more.`] : []), ...attempts.slice(-maxAttempts)];
 }
 
 /** What the author of a change has said about it can show that it must stay. */

@@ -21,7 +21,7 @@ const maxQuoteLength = 200;
  * Builds the header of an incident.
  *
  * @param proposal - The plan that is shown below it. The header then has that plan's location and reason, because the
- * plans of one incident can have different ones.
+ * plans of one incident can have different ones. It has the incident's evidence whichever plan is shown.
  */
 export function describeHeader(
   incident: HeaderIncident,
@@ -32,13 +32,15 @@ export function describeHeader(
   const plan = proposal?.plan;
   // Why is the one place that marks the model's part, so a model's plan for a cause from the rules has its own.
   const isExplained = plan && explainedProposals.includes(proposal.id) && (plan.origin !== 'llm' || overview.isFromLlm);
+  const shared = describeWhy(overview, plan);
+  const own = plan && !isExplained && describeWhy({ title, state, correction, ...explainPlan(plan) }, plan);
   return {
     title,
     severity: incident.triage?.severity,
     location: describeLocation(incident, proposal),
     // A plan takes the place of the next step, which has the caution otherwise.
     now: plan && caution ? { ...now, text: `${now.text} ${caution}` } : now,
-    ...describeWhy(plan && !isExplained ? { title, state, correction, ...explainPlan(plan) } : overview, plan),
+    ...(own ? { why: own.why, evidence: omitRepeats([...own.evidence, ...shared.evidence]) } : shared),
   };
 }
 
@@ -46,7 +48,7 @@ type Cause = Pick<IncidentOverview, 'why' | 'isFromLlm' | 'evidence'>;
 
 /** Builds the Why of a header, which needs no incident. `plan` is the one that is shown below it. */
 export function describeWhy(
-  cause: Cause & Pick<IncidentOverview, 'title' | 'correction'> & Partial<Pick<IncidentOverview, 'state'>>,
+  cause: Cause & Pick<IncidentOverview, 'title' | 'correction'> & Partial<Pick<IncidentOverview, 'state' | 'decisive'>>,
   plan?: Plan,
 ): Pick<Header, 'why' | 'evidence'> {
   const { title, state, correction } = cause;
@@ -54,8 +56,7 @@ export function describeWhy(
   const isOver = isHealthyAgain(state) || state === 'closed';
   const exhibits = cause.evidence.filter(({ type }) => !isOver || type === 'change');
   const isInTitle = exhibits.length > 0 && !isOver && !cause.isFromLlm && title.includes(cause.why.replace(/\.$/, ''));
-  // Only one exhibit fits above a plan, or two in place of the sentence.
-  const evidence = plan ? selectEvidence(exhibits, plan, isInTitle ? 2 : 1) : exhibits;
+  const evidence = plan ? selectEvidence([...exhibits, ...(isOver ? [] : (cause.decisive ?? []))], plan) : exhibits;
   const opinion = plan?.opinion?.verdict === 'recommended' && !cause.isFromLlm ? plan.opinion.reason : undefined;
   return {
     why: [
@@ -76,6 +77,7 @@ export function explainPlan({ rootCause, origin, evidence }: Plan): Cause {
     ...(origin === 'llm' && { isFromLlm: true }),
     evidence: distinct
       .filter(({ message }) => message !== rootCause)
+      .slice(0, 1)
       .map(({ from, message }) => ({
         type: 'log',
         caption: `From ${from}`,
@@ -85,10 +87,29 @@ export function explainPlan({ rootCause, origin, evidence }: Plan): Cause {
 }
 
 /** The diff of a blamed change adds the fault, so above a plan it would be taken for that plan's diff. */
-function selectEvidence(evidence: readonly Exhibit[], { reverses }: Plan, count: number): Exhibit[] {
-  const observed = evidence.filter(({ type }) => type !== 'change').slice(0, count);
+function selectEvidence(evidence: readonly Exhibit[], { reverses }: Plan): Exhibit[] {
+  const observed = evidence.filter(({ type }) => type !== 'change');
   const change = reverses === undefined ? evidence.find(({ type }) => type === 'change') : undefined;
   return [...observed, ...(change ? [{ ...change, lines: [] }] : [])];
+}
+
+const getText = ({ caption, lines }: Exhibit): string => (lines.join(' ') || caption).replace(/\.$/, '');
+
+/** Of two exhibits that say the same, keeps the one that says more. */
+const omitRepeats = (exhibits: readonly Exhibit[]): Exhibit[] =>
+  exhibits.filter((exhibit, index) => {
+    const own = getText(exhibit);
+    return !exhibits.map(getText).some((other, at) => (other === own ? at < index : other.includes(own)));
+  });
+
+/** Returns the other findings and observations of an overview that its header does not have. */
+export function omitShown({ also, seen }: IncidentOverview, header: Header): Pick<IncidentOverview, 'also' | 'seen'> {
+  const why = header.why.map(({ text }) => text).join(' ');
+  const quotes = header.evidence.map(getText);
+  return {
+    also: also.filter((line) => !why.includes(line)),
+    seen: seen.filter((line) => !quotes.some((quote) => line.includes(quote))),
+  };
 }
 
 function describeLocation(incident: HeaderIncident, proposal: HeaderProposal | undefined): string {

@@ -15,6 +15,14 @@ export const shortenIncidentId = (id: string): string => id.slice(0, 16);
 export const describeObjection = (objection: string): string =>
   `The alerts have resolved, but the incident stays open because ${objection}.`;
 
+const maxTitleLength = 80;
+/** Fewer words than this do not say what is wrong. */
+const minTitleWords = 3;
+
+/** Where a sentence is complete without what follows. A comma alone can be part of a list. */
+const clauseEnd =
+  /, (?=(?:and|but|so|which|whose|who|where)\b)|[.;:] | [(–—]|,? (?=(?:after|although|because|before|due to|since|so that|until|when|whereas|while) )/g;
+
 /** Names a finding after its object and cause, unless the title of the cause has the name already. */
 export const formatFindingTitle = ({ object, cause }: Pick<Finding, 'object' | 'cause'>): string =>
   cause.title
@@ -24,17 +32,23 @@ export const formatFindingTitle = ({ object, cause }: Pick<Finding, 'object' | '
     ? cause.title
     : `${object.name}: ${cause.title}`;
 
-const maxTitleLength = 80;
-
-/** Leaves out the second clause of a long title, or else cuts it at the end of a word, if one is near. */
-function shortenTitle(title: string): string {
-  if (title.length <= maxTitleLength) return title;
-  const end = title.lastIndexOf(', and ', maxTitleLength);
-  if (end > maxTitleLength / 2) return title.slice(0, end);
-  return truncateText(title, maxTitleLength).replace(/[\s,:]+\S{0,15}…$/, '…');
+/** Whether a text can stand alone: it is long enough, and closes its quotes and brackets. */
+function isComplete(text: string): boolean {
+  const count = (character: string) => text.split(character).length - 1;
+  return text.split(' ').length > minTitleWords && count('"') % 2 === 0 && count('(') === count(')');
 }
 
-/** Names an incident after its workload and cause, as in `cart: OOMKilled: memory limit exceeded`, or else after its alert. */
+/** Returns a text, or as many of its first clauses as fit, or undefined if none does. */
+function fitClauses(text: string): string | undefined {
+  if (text.length <= maxTitleLength) return text;
+  const starts = [...text.slice(0, 2 * maxTitleLength).matchAll(clauseEnd)].map(({ index }) => text.slice(0, index));
+  return starts.findLast((start) => start.length <= maxTitleLength && isComplete(start));
+}
+
+/**
+ * Names an incident after its workload and cause, as in `cart: OOMKilled: memory limit exceeded`. If no clause of that
+ * fits, it leaves out the workload, and then takes the title of the alert. Only that is ever cut, at the end of a word.
+ */
 export function formatIncidentTitle({
   title,
   workload,
@@ -43,8 +57,12 @@ export function formatIncidentTitle({
 }: Pick<Incident, 'title' | 'workload' | 'resource' | 'diagnosis'>): string {
   const [finding] = diagnosis?.findings ?? [];
   const name = workload ?? resource?.name;
-  const alertTitle = name === undefined || title.includes(name) ? title : `${name}: ${title}`;
-  return shortenTitle(finding ? formatFindingTitle(finding).replace(/\.$/, '') : alertTitle);
+  const causes = finding ? [formatFindingTitle(finding), finding.cause.title] : [];
+  const alerts = name === undefined || title.includes(name) ? [title] : [`${name}: ${title}`, title];
+  return (
+    [...causes.map((text) => text.replace(/\.$/, '')), ...alerts].map(fitClauses).find(Boolean) ??
+    truncateText(title, maxTitleLength).replace(/[\s,:]+\S{0,15}…$/, '…')
+  );
 }
 
 /** Names an incident's status as lists and filters do, followed by its detail: `escalated: cause unknown`. */

@@ -13,6 +13,7 @@ import { sanitizeLine } from '../../../text/text.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { canUndo, listAppliedSteps } from '../../execution/applied-steps.ts';
 import { loadIncidentOperations } from '../../execution/operation-records.ts';
+import { loadRejections } from '../../learning/rejections.ts';
 import { findOpinion } from '../../planning/opinions.ts';
 import { isRecordOf } from '../../planning/select-findings.ts';
 import { keepFirst } from '../../platform/common/keep-first.ts';
@@ -27,7 +28,7 @@ import { hasMitigation, isFailedUndo } from '../status.ts';
 /** The records that decide what a user can ask for. */
 export type ControlRecords = Pick<
   IncidentRecords,
-  'incident' | 'findings' | 'remediations' | 'proposals' | 'operations'
+  'incident' | 'findings' | 'remediations' | 'proposals' | 'operations' | 'rejections'
 > & {
   /** By proposal ID. */
   verifications: ReadonlyMap<string, Verification>;
@@ -44,6 +45,7 @@ export async function loadControlRecords(store: Store, incident: Incident): Prom
     remediations: await load(schemas.remediation, prefixes.remediation),
     proposals: await load(schemas.proposal, prefixes.proposal),
     operations,
+    rejections: await loadRejections(store, incident),
     verifications: await loadVerifications(store, { incident, operations }),
   };
 }
@@ -131,6 +133,14 @@ export interface RequestableCall {
 const identifyCall = ({ id, target, params }: ActionCall, object: Target): string =>
   deriveId(id, toTargetKey(target ?? object), hashJson(params));
 
+/** Whether an approver has rejected a plan with the same action and target. `object` is that of the call's finding. */
+export const isRejected = (
+  { id, target }: Pick<ActionCall, 'id' | 'target'>,
+  object: Target,
+  { rejections = [] }: Pick<IncidentRecords, 'rejections'>,
+): boolean =>
+  rejections.some((item) => item.action === id && toTargetKey(item.target) === toTargetKey(target ?? object));
+
 /** Lists the calls of the current diagnosis that are planned if a user asks. */
 export function listRequestableCalls(records: ControlRecords): RequestableCall[] {
   const { incident, findings, remediations } = records;
@@ -139,13 +149,18 @@ export function listRequestableCalls(records: ControlRecords): RequestableCall[]
   if (hasEnded(incident.status) && !isMitigated) return [];
   // Until an undo has run, the fix is in effect, and the problem that these calls depend on may be gone.
   if (current.some((item) => isFailedUndo(item) || (item.source.type === 'undo' && item.status !== 'ended'))) return [];
-  // If another plan was chosen instead, the revert of the blamed release stays on offer. So does a fix that an LLM opposed.
+  // If another plan was chosen instead, the revert of the blamed release stays on offer. So does a fix that an LLM opposed or a user rejected.
   const isIdle = isMitigated || incident.status === 'escalated';
   const isOpposed = (call: ActionCall, object: Target) =>
     !isMitigated && findOpinion(incident.diagnosis?.findings ?? [], call, call.target ?? object)?.verdict === 'opposed';
   const listCalls = ({ analysis, actions, onRequest = [] }: FindingRecord) => [
     ...actions.filter(
-      (call) => isIdle && call.inputs === undefined && (isRevertAction(call.id) || isOpposed(call, analysis.object)),
+      (call) =>
+        isIdle &&
+        call.inputs === undefined &&
+        (isRevertAction(call.id) ||
+          isOpposed(call, analysis.object) ||
+          (!isMitigated && isRejected(call, analysis.object, records))),
     ),
     ...(isMitigated ? [] : onRequest),
   ];

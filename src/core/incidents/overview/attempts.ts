@@ -19,6 +19,7 @@ import { describeRunners } from '../../../views/decision/runners.ts';
 import { describeStopRequest } from '../../../views/incidents/control.ts';
 import { getFixNote, isReportedFix } from '../../../views/incidents/fix-report.ts';
 import { getPlanLabel, stepLabels, verdictLabels } from '../../../views/incidents/lifecycle.ts';
+import { shortenIncidentId } from '../../../views/incidents/overview.ts';
 import { hasSucceeded, mayHaveChanged } from '../../execution/operations.ts';
 import { describeRemainingChanges } from '../../execution/run-steps.ts';
 import { describeRollbackResult } from '../../execution/verification/rollback.ts';
@@ -35,15 +36,55 @@ interface Attempt {
   proposal: Proposal;
   remediation: Remediation | undefined;
   operations: OperationRecord[];
-  /** The plan's title in quotes. */
+  /** Usually the plan's title in quotes. */
   name: string;
+}
+
+/**
+ * Describes the attempts before a plan that waits for a decision, or returns undefined if there are none. Rejections are
+ * left out, because they are shown with what the team has said.
+ */
+export function listEarlierAttempts(facts: OverviewFacts, proposal: string): string[] | undefined {
+  const current = facts.proposals.find(({ id }) => id === proposal);
+  const own = facts.remediations.find(({ id }) => id === current?.remediation);
+  // Plans that were opened together, as by one submission, are not earlier attempts of each other.
+  const siblings = facts.remediations.filter((item) => item !== own && item.openedAt === own?.openedAt);
+  const proposals = facts.proposals.filter(
+    ({ status, remediation }) => status !== 'rejected' && !siblings.some(({ id }) => id === remediation),
+  );
+  const attempts = describeAttempts({ ...facts, proposals }, current?.plan.title);
+  return attempts.length > 0 ? attempts : undefined;
+}
+
+/** Describes the rejections that a merge or a split has brought from other incidents. */
+export const describeCarriedRejections = ({ rejections = [] }: OverviewFacts): string[] =>
+  rejections.flatMap(({ title, by, reason, incident }) =>
+    incident
+      ? toSentence(
+          `"${title}" was rejected on incident ${shortenIncidentId(incident)} by ${by}${reason ? `: ${reason}` : ''}`,
+        )
+      : [],
+  );
+
+/** Names a plan without repeating the title of the fix that is shown beside it. */
+function namePlan(
+  { proposals, remediations }: OverviewFacts,
+  { plan, remediation }: Proposal,
+  shownTitle?: string,
+): string {
+  if (plan.title === shownTitle) return 'this fix';
+  const source = remediations.find(({ id }) => id === remediation)?.source;
+  const undone = source?.type === 'undo' ? proposals.find(({ id }) => id === source.proposal) : undefined;
+  return undone && undone.plan.title === shownTitle ? 'the undo of this fix' : `"${plan.title}"`;
 }
 
 /**
  * Describes what became of each plan, oldest first. Consecutive fixes that did not help share an entry, and what confirmed
  * a recovery follows its fix. Plans that are waiting or were replaced are left out.
+ *
+ * @param shownTitle - The title of the fix that the reader sees beside them.
  */
-export function describeAttempts(facts: OverviewFacts): string[] {
+export function describeAttempts(facts: OverviewFacts, shownTitle?: string): string[] {
   const attempts = facts.proposals.map((proposal) => {
     const own = facts.operations.filter((item) => item.proposal === proposal.id).sort(compareOperations);
     const isFinal = ({ step }: OperationRecord) => step >= proposal.plan.steps.length;
@@ -52,7 +93,7 @@ export function describeAttempts(facts: OverviewFacts): string[] {
       proposal,
       remediation: facts.remediations.find((item) => item.proposal === proposal.id),
       operations: own.filter((item) => !isFinal(item)),
-      name: `"${proposal.plan.title}"`,
+      name: namePlan(facts, proposal, shownTitle),
     };
     const hasRun = attempt.operations.some((record) => mayHaveChanged(record) || isFailedCommand(record));
     const sentences = hasRun ? describeRun(attempt) : describeNotRun(attempt);
@@ -61,11 +102,12 @@ export function describeAttempts(facts: OverviewFacts): string[] {
     if (note !== proposal.plan.title) sentences.push(quote(attempt, note && `Their note: ${note}`));
     sentences.push(...own.filter(isFinal).flatMap((record) => describeFinalStep(attempt, record)));
     const present = sentences.filter(Boolean);
+    const text = present.join(' ');
     const isPlainMiss = present.at(-1) === staysInEffect;
     return {
       id: proposal.id,
       at: proposal.createdAt,
-      text: present.join(' '),
+      text: text.startsWith(attempt.name) ? capitalize(text) : text,
       miss: isPlainMiss ? attempt : undefined,
     };
   });

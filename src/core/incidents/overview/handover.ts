@@ -14,7 +14,7 @@ import { controlLabels } from '../../../views/incidents/control.ts';
 import { findMatchingPage } from '../../../views/incidents/matching-page.ts';
 import { isTestIncident } from '../../../views/setup/test-alert.ts';
 import { hasFiringAlerts } from '../../alerts/incoming.ts';
-import { listControls } from '../controls/list.ts';
+import { isRejected, listControls, listRequestableCalls } from '../controls/list.ts';
 import { isFailedUndo } from '../status.ts';
 import { listUselessFixes } from '../useless-fixes.ts';
 import { type CurrentPlan, listCurrentPlans, type OverviewFacts } from './facts.ts';
@@ -112,9 +112,14 @@ export function describeHandover(facts: OverviewFacts) {
   const looksResolved = incident.alerts > 0 && !hasFiringAlerts(incident);
   const [useless] = listUselessFixes(facts);
   if (useless) commands.unshift(formatCommand('mendgate incidents undo', incident.id, useless.id));
+  const rejected = listRequestableCalls(facts).find(({ call, record }) =>
+    isRejected(call, record.analysis.object, facts),
+  );
+  if (rejected) commands.unshift(formatCommand('mendgate incidents plan', incident.id, rejected.id));
   const text = [
     ...(rolledBack.length > 0 && looksResolved ? [undoneNotice] : []),
     ...listAdvice(facts),
+    ...(rejected ? ['If the rejected fix is right after all, ask for its plan.'] : []),
     ...(useless ? [`Consider undoing "${useless.plan.title}", which did not end the fault.`] : []),
   ].join(' ');
   if (incident.diagnosis?.findings.length || plans.length > 0 || incident.alerts === 0)

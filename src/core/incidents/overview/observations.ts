@@ -4,6 +4,7 @@ import type { Resource } from '../../../contracts/common/resource.ts';
 import type { Diagnosis, Finding } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine } from '../../../contracts/diagnosis/evidence.ts';
 import type { Observation } from '../../../contracts/diagnosis/observation.ts';
+import type { Exhibit } from '../../../contracts/incidents/overview.ts';
 import { addPeriod } from '../../../text/text.ts';
 import { formatKind, formatResource } from '../../../views/common/resource.ts';
 import { formatObservation, formatTime } from '../../../views/diagnosis/observation.ts';
@@ -34,6 +35,8 @@ export interface SeenText {
   repeated?: readonly CitedLine[];
   /** One line for each further observation. */
   seen: string[];
+  /** Those of them that a decision depends on. */
+  decisive?: Exhibit[] | undefined;
 }
 
 const maxLeadsBesideCause = 2;
@@ -51,30 +54,57 @@ export function describeObservations(
   const added = omitRepetitions(observations, screen);
   const error = findNewError(observations, finding ? [finding.object, ...finding.affected] : []);
   /** Fills the screen. The last place goes to the error of the failing resource, if that has no earlier one. */
-  function fill(items: readonly Observation[], headline?: Observation): string[] {
+  function fill(items: readonly Observation[], headline?: Observation): Pick<SeenText, 'seen' | 'decisive'> {
     const top = items.filter((item) => item !== headline).slice(0, screenSize);
     const isMissing = error && error !== headline && added.includes(error) && !top.includes(error);
-    return toLines(isMissing ? [...top.slice(0, screenSize - 1), error] : top, screen);
+    const selected = isMissing ? [...top.slice(0, screenSize - 1), error] : top;
+    return { seen: toLines(selected, screen), decisive: selectDecisive(selected, error, screen) };
   }
   if (finding && saysWhy(finding)) {
     const { reason: reasons = [], lead: leads = [] } = Object.groupBy(added, getRelevance);
     const bestOfOtherType = leads.find(({ type }) => type !== leads[0]?.type);
     const top = leads.filter((item, index) => index < maxLeadsBesideCause || item === bestOfOtherType);
-    return { seen: fill([...reasons, ...top]) };
+    return fill([...reasons, ...top]);
   }
   const hasHeadline = screen.hasHeadline && (finding ? namesNoCause(finding) : !starting);
   // A finding that only lists changes does not say how anything fails, or that it still does.
   const hasSymptom = finding !== undefined && !listsChangesOnly(finding);
   const best = hasSymptom ? observations.find((item) => addsToSymptom(item)) : added[0];
-  if (!hasHeadline || best === undefined || getRelevance(best) === 'context') return { seen: fill(added) };
+  if (!hasHeadline || best === undefined || getRelevance(best) === 'context') return fill(added);
   const end = hasSymptom ? undefined : describeEnd(observations);
   return {
     headline: [addPeriod(`${best.resource.name}: ${toText(best)}`), end].filter(Boolean).join(' '),
     repeated: screen.shown.filter(
       ({ message }) => isStatedIn(message, best) && hasWordsOf(formatObservation(best), message),
     ),
-    seen: fill(added, best),
+    ...fill(added, best),
   };
+}
+
+/**
+ * Selects what an approver must see: what the application itself logs, unless the screen quotes that already, and the best
+ * other observation that could be a reason. A platform's report of a failed check says neither.
+ */
+function selectDecisive(
+  items: readonly Observation[],
+  error: Observation | undefined,
+  { shown, subject }: Screen,
+): Exhibit[] {
+  const logs = items.filter((item) => item.type === 'log' && getRelevance(item) !== 'context');
+  const isQuoted = shown.some(({ ref }) => ref?.type === 'log');
+  const log = isQuoted ? undefined : (logs.find((item) => item === error) ?? logs[0]);
+  const reason = items.find((item) => item !== log && getRelevance(item) === 'reason');
+  return items
+    .filter((item) => item === log || item === reason)
+    .map((item) => {
+      const { name } = item.resource;
+      if (item.type === 'log') return { type: 'log', caption: `Log of ${name}`, lines: [toText(item)] };
+      return {
+        type: 'fact',
+        caption: addPeriod(name === subject?.name ? toText(item) : `${name}: ${toText(item)}`),
+        lines: [],
+      };
+    });
 }
 
 /**

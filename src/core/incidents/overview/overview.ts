@@ -13,7 +13,7 @@ import { isUnexplained, parseUnexplainedGap } from '../../../views/diagnosis/gap
 import { findMatchingPage } from '../../../views/incidents/matching-page.ts';
 import { formatFindingTitle, formatIncidentTitle } from '../../../views/incidents/overview.ts';
 import { getSenderDescription } from '../../alerts/clusters.ts';
-import { describeAttempts } from './attempts.ts';
+import { describeAttempts, describeCarriedRejections } from './attempts.ts';
 import { excerpt, getCauseContext, listsChangesOnly } from './cause.ts';
 import { hasOwnReason, listCurrentPlans, type OverviewFacts } from './facts.ts';
 import { describeFindings, findSubject } from './handover.ts';
@@ -32,7 +32,7 @@ export function buildOverview(facts: OverviewFacts): IncidentOverview {
   const { state, label, awaitsUserSteps, text, commands = [] } = describeProgress(facts);
   const isEscalated = incident.status === 'escalated' && !incident.needsNoAction;
   const isOver = isEscalated || incident.status === 'closed';
-  const { headline, seen, ...explained } = explainIncident(facts);
+  const { headline, seen, decisive, ...explained } = explainIncident(facts);
   const cause = incident.erasedAt ? explainWith('The diagnosis was erased.') : explained.cause;
   // Instructions belong to the next step, and not also to what was done.
   const isNextStep = incident.diagnosis?.findings[0]?.actions.some(
@@ -59,7 +59,12 @@ export function buildOverview(facts: OverviewFacts): IncidentOverview {
     // A plan states its own confidence, and once one has failed, that of the diagnosis is out of date.
     confidence: proposals.length === 0 ? incident.diagnosis?.findings[0]?.confidence : undefined,
     seen,
-    done: [...describeAttempts(facts), ...(ending === undefined || isEndingCause ? [] : [ending])],
+    ...(decisive?.length && { decisive }),
+    done: [
+      ...describeCarriedRejections(facts),
+      ...describeAttempts(facts),
+      ...(ending === undefined || isEndingCause ? [] : [ending]),
+    ],
     next: { text, commands },
     ...(isEscalated ? describeFindings(facts) : { changes: [], ruledOut: [], notChecked: [] }),
     page: findMatchingPage(incident, reasoning)?.document,
@@ -76,7 +81,7 @@ function describeLocation(incident: Incident): string | undefined {
   return [resource, !incident.isOutsideCluster && formatLocation(incident)].filter(Boolean).join(' in ') || undefined;
 }
 
-interface Explanation extends Pick<SeenText, 'headline' | 'seen'> {
+interface Explanation extends Pick<SeenText, 'headline' | 'seen' | 'decisive'> {
   /** Absent without a finding or plan. */
   cause: Pick<IncidentOverview, 'why' | 'isFromLlm' | 'evidence' | 'also'> | undefined;
 }
@@ -88,9 +93,9 @@ function explainIncident(facts: OverviewFacts): Explanation {
   const [finding, ...others] = diagnosis?.findings ?? [];
   const observations = listCurrentObservations(facts);
   if (finding) {
-    const { seen, ...cause } = explainFinding(finding, observations, getCauseContext(facts));
+    const { seen, decisive, ...cause } = explainFinding(finding, observations, getCauseContext(facts));
     const also = others.filter((other) => !listsChangesOnly(other)).slice(0, maxOthers);
-    return { cause: { ...cause, also: also.map(formatFindingTitle) }, seen };
+    return { cause: { ...cause, also: also.map(formatFindingTitle) }, seen, decisive };
   }
   const plans = listCurrentPlans(facts);
   if (diagnosis?.idle && plans.length === 0)

@@ -18,8 +18,8 @@ import { describeLackOfFix, listRemedies } from './remedies.ts';
 export function explainFinding(finding: Finding, observations: Observation[], context: CauseContext) {
   const shown = listShownEvidence(finding, context);
   const screen = { shown, subject: finding.object, hasHeadline: true };
-  const { headline, repeated, seen } = describeObservations({ findings: [finding], observations }, screen);
-  return { ...describeCause(finding, context, headline, repeated), seen };
+  const { headline, repeated, ...seen } = describeObservations({ findings: [finding], observations }, screen);
+  return { ...describeCause(finding, context, headline, repeated), ...seen };
 }
 
 /** Names the resource that is broken. */
@@ -79,11 +79,11 @@ function findOwner({ resource }: Observation, findings: readonly Finding[]): Fin
   );
 }
 
-const isOpposed = ({ opinion }: SuggestedAction): boolean => opinion?.verdict === 'opposed';
-
 /** Returns the fix that Mendgate would plan, unless that needs a value from an approver. */
 function findExecutableFix({ actions }: Finding): SuggestedAction | undefined {
-  const fixes = actions.filter((item) => (item.executable || item.inputs) && !item.onRequest && !isOpposed(item));
+  const fixes = actions.filter(
+    (item) => (item.executable || item.inputs) && !item.onRequest && item.opinion?.verdict !== 'opposed',
+  );
   const fix = fixes.find(({ opinion }) => opinion?.verdict === 'recommended') ?? fixes[0];
   return fix?.executable ? fix : undefined;
 }
@@ -98,8 +98,7 @@ function describeNextStep(finding: Finding, findings: readonly Finding[], { plan
   if (fix && planning === undefined) return describeFix(fix, finding, findings);
   if (fix && planning?.plans.length && !planning.unplanned.some(isOwn))
     return 'Start with the plan for another problem, and then diagnose again.';
-  const actions = finding.actions.filter((action) => !isOpposed(action));
-  const remedies = listRemedies({ ...finding, actions }, { proposals: [], operations: [] });
+  const remedies = listRemedies(finding, { proposals: [], operations: [] });
   return remedies.join(' ') || describeLackOfFix(finding, false);
 }
 

@@ -5,20 +5,27 @@ import { toSentence } from '../../../text/text.ts';
 import { suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts';
 import { earlierFixes } from '../../learning/exhausted-fixes.ts';
 import { getDryRunRefusal } from '../../learning/spent-fixes.ts';
+import { isFix } from '../../planning/opinions.ts';
+import { isRejected } from '../controls/list.ts';
 import type { OverviewFacts } from './facts.ts';
 
 /** The plans that were made for a finding, and their steps that have run. */
-type Attempts = Pick<OverviewFacts, 'proposals' | 'operations'>;
+type Attempts = Pick<OverviewFacts, 'proposals' | 'operations' | 'rejections'>;
 
-/** Lists what a user can do about a finding. A fix that was rejected is included, but none that has run or was refused. */
-export function listRemedies(finding: Finding, { proposals, operations }: Attempts): string[] {
-  const { cause, actions, evidence, advice } = finding;
+/** Lists what a user can do about a finding. It leaves out each fix that has run, or was refused, rejected or opposed. */
+export function listRemedies(finding: Finding, attempts: Attempts): string[] {
+  const { proposals, operations } = attempts;
+  const { object, cause, actions, evidence, advice } = finding;
   const spent = proposals.filter(
     (item) => getDryRunRefusal(item) || operations.some(({ proposal }) => proposal === item.id),
   );
-  const open = actions.filter(
-    ({ message, onRequest }) => message && !onRequest && !spent.some(({ plan }) => plan.title === message),
-  );
+  const opposed = actions.filter(({ opinion }) => opinion?.verdict === 'opposed');
+  // A rule can give the same action twice, as a fix and as advice, and a model is asked only about the fix.
+  const isOpposed = (action: SuggestedAction) =>
+    opposed.includes(action) || (!isFix(action) && opposed.some(({ id }) => id === action.id));
+  const open = actions
+    .filter(({ message, onRequest }) => message && !onRequest && !spent.some(({ plan }) => plan.title === message))
+    .filter((action) => !isOpposed(action) && !(isFix(action) && isRejected(action, object, attempts)));
   const warning = open.findLast(({ id, refusal }) => id === 'escalate' && refusal);
   // What earlier fixes have shown replaces the usual advice. Any other warning only says what not to do.
   const hasLesson = warning && evidence.some(({ from }) => from === earlierFixes);

@@ -56,9 +56,13 @@ export async function loadDecisionInput(
   return { facts, record: await loadTrackRecord(store, proposal, episodes, now), circumstances, now };
 }
 
-function hasFailedFix({ investigation }: Incident, episodes: Episode[], remediations: Remediation[]): boolean {
+function hasFailedFix(
+  { investigation, rejectionsFrom }: Incident,
+  episodes: Episode[],
+  remediations: Remediation[],
+): boolean {
   // Whoever rejected a plan expects to decide on the next one too.
-  if (episodes.some(({ decision }) => decision === 'rejected')) return true;
+  if (rejectionsFrom || episodes.some(({ decision }) => decision === 'rejected')) return true;
   if (investigation === undefined) return false;
   const harmless = ['pending', 'recovered', 'looks_healthy', 'withdrawn', 'refused', 'expired'];
   return remediations.some(({ outcome }) => !harmless.includes(outcome)) || episodes.some(hasFailed);

@@ -174,8 +174,10 @@ function listMeasuredFailures({ verifications = {}, reading }: IncidentDetails):
 function describeCauses({ incident, findings }: IncidentDetails): string[] {
   // A later investigation of the recovered system finds nothing, but the stored findings remain.
   const latest = incident.diagnosis?.findings ?? [];
-  const causes =
-    latest.length > 0 ? latest : findings.map(({ analysis }) => ({ ...analysis, origin: getOrigin(analysis) }));
+  const stored = findings.map(({ analysis }) => ({ ...analysis, origin: getOrigin(analysis) }));
+  // A model has seen the findings of the rules, and has either confirmed or refuted them.
+  const reviewed = stored.filter(({ origin }) => origin === 'llm');
+  const causes = [latest, reviewed].find(({ length }) => length > 0) ?? stored;
   const correction = incident.correction?.likelyCause;
   return [
     correction ? `According to a responder: ${escapeText(correction)}` : '',

@@ -35,10 +35,13 @@ export function applyInvestigation(
   role: LlmSettings['agent']['role'],
 ): AppliedInvestigation {
   const { diagnosis } = subject;
-  const { accepted, problems } = validateFinding(result.finding, result.observations, subject);
+  const { accepted, objections, problems } = validateFinding(result.finding, result.observations, subject);
   const reasons = [...describeOutcome(result), ...problems];
   const notes = [...reasons, ...(accepted?.note ? [accepted.note] : []), ...describeGaps(result.observations)];
-  if (accepted === undefined) return { ...keepRuleResult(diagnosis, reasons.join(' ')), notes };
+  // An answer that fails its checks decides nothing, but an approver still learns that it has warned against a fix.
+  const findObjection = (fix: SuggestedAction, rule: Finding) =>
+    objections?.get(findCandidate(fix, rule, subject)?.id ?? '');
+  if (accepted === undefined) return { ...keepRuleResult(diagnosis, reasons.join(' '), findObjection), notes };
 
   const isAdvice = role === 'advise';
   const own = toFinding(accepted, diagnosis, isAdvice);
@@ -63,9 +66,16 @@ export function applyInvestigation(
 }
 
 /** Returns the result of the rules alone. Each of their fixes says why the model has not decided. */
-export function keepRuleResult(diagnosis: Diagnosis, reason: string): AppliedInvestigation {
+export function keepRuleResult(
+  diagnosis: Diagnosis,
+  reason: string,
+  findObjection?: (fix: SuggestedAction, rule: Finding) => string | undefined,
+): AppliedInvestigation {
   const rules = selectRuleFindings(diagnosis);
-  const findings = addOpinions(rules.findings, () => ({ verdict: 'missing', reason }));
+  const findings = addOpinions(rules.findings, (fix, rule) => {
+    const objection = findObjection?.(fix, rule);
+    return { verdict: 'missing', reason: objection ? `${reason} It objected to this fix: ${objection}` : reason };
+  });
   return { diagnosis: { ...rules, findings }, notes: [] };
 }
 

@@ -50,10 +50,13 @@ export function describeSituation(
 const hashEach = (texts: readonly string[]): string[] => [...new Set(texts)].map((text) => deriveId(text)).sort();
 
 /** A plan that was withdrawn or has expired shows nothing about the fault, so the answer that proposed it still holds. */
-function listResults({ proposals, operations, episodes = [] }: PlanHistory): string[] {
+function listResults({ proposals, operations, episodes = [], rejections = [] }: PlanHistory): string[] {
   const hasResult = ({ id, status, dryRun }: Proposal) =>
     status === 'rejected' || dryRun?.ok === false || operations.some(({ proposal }) => proposal === id);
-  return proposals.filter(hasResult).map(({ id }) => `${id} ${episodes.find((item) => item.id === id)?.outcome}`);
+  return [
+    ...proposals.filter(hasResult).map(({ id }) => `${id} ${episodes.find((item) => item.id === id)?.outcome}`),
+    ...rejections.flatMap(({ incident, proposal }) => (incident ? proposal : [])),
+  ];
 }
 
 /** Alerts name one workload in many ways: by a pod, a Service, a route or its own name. */

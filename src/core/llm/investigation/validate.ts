@@ -54,13 +54,14 @@ export const maxLlmConfidence = 0.7;
  * Checks the citations, object and plan of a model's finding. A statement that cites nothing is left out. If that leaves
  * no evidence from the cluster, the finding is rejected with its plan.
  *
- * @returns What is accepted of it, and a sentence for each part that is rejected.
+ * @returns What is accepted of it, and a sentence for each part that is rejected. Of a rejected finding, only the
+ * `objections` are left.
  */
 export function validateFinding(
   proposed: ProposedFinding | null,
   observations: readonly Observation[],
   subject: InvestigationSubject,
-): { accepted?: AcceptedFinding; problems: string[] } {
+): { accepted?: AcceptedFinding; objections?: AcceptedFinding['objections']; problems: string[] } {
   if (proposed === null) return { problems: [] };
   const supported = proposed.statements.filter((statement, index) => !checkQuote(statement, index, observations));
   const finding = supported.length > 0 ? { ...proposed, statements: supported } : proposed;
@@ -68,11 +69,14 @@ export function validateFinding(
   const problem = checkObject(ref, observations, subject) ?? checkCitations(finding, observations);
   // The reason for a rejection can repeat what the model wrote.
   const cleanProblem = (text: string) => sanitizeReply(checkMessage(text, readConfiguration(subject.clusterState)));
+  const objections = listObjections(finding, subject);
   if (problem !== undefined)
-    return { problems: [cleanProblem(`The LLM's finding on ${formatObjectRef(ref)} was rejected: ${problem}.`)] };
+    return {
+      objections,
+      problems: [cleanProblem(`The LLM's finding on ${formatObjectRef(ref)} was rejected: ${problem}.`)],
+    };
 
   const stated = toAnalysis(finding, ref, observations, subject);
-  const objections = listObjections(finding, subject);
   const { candidate, fix, ...decision } = checkDecision(finding, objections, stated, subject);
   const { note, ...lasting } = candidate || fix ? checkLastingFix(finding, stated, subject) : {};
   const problems = decision.problems.map(cleanProblem);

@@ -7,6 +7,7 @@ import { getProblem } from '../../../learning/fixes.ts';
 import { loadHistory } from '../../../learning/history.ts';
 import { loadEpisodes } from '../../../learning/memory.ts';
 import { rankPlans } from '../../../learning/rank.ts';
+import { loadRejectedFixes } from '../../../learning/rejections.ts';
 import { getIncidentVariables, matchRunbooks } from '../../../planning/runbooks/match.ts';
 import { listRunbooks } from '../../../planning/runbooks/store.ts';
 import type { Store } from '../../../platform/ports/storage.ts';
@@ -85,12 +86,15 @@ export async function rebuildFromRunbook(ports: RunbookPorts, options: RebuildOp
 async function listTriedRunbooks(store: Store, incident: Incident): Promise<string[]> {
   const remediations = (await loadRemediations(store, incident))
     .map(({ value }) => value)
-    .filter(({ outcome }) => ['rejected', 'refused', 'failed', 'rolled_back', 'unverified', 'kept'].includes(outcome));
+    .filter(({ outcome }) => ['refused', 'failed', 'rolled_back', 'unverified', 'kept'].includes(outcome));
   const episodes = (await loadEpisodes(store, incident.tenant, incident.id)).filter(
     (episode) => hasFailed(episode) || episode.decision === 'rejected',
   );
+  const rejected = (await loadRejectedFixes(store, incident)).flatMap(({ plans }) => plans);
   return [
-    ...remediations.flatMap(({ runbook }) => (runbook ? toStrategy(runbook.name, runbook.version) : [])),
+    ...[...remediations, ...rejected].flatMap(({ runbook }) =>
+      runbook ? toStrategy(runbook.name, runbook.version) : [],
+    ),
     ...episodes.map(({ strategy }) => strategy),
   ];
 }

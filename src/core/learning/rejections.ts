@@ -1,0 +1,71 @@
+// A rejection stands for as long as its incident does, and follows the alerts through a merge or a split.
+
+import { compareByTime } from '../../contracts/common/time.ts';
+import type { Rejection } from '../../contracts/incidents/comments.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { Plan } from '../../contracts/remediation/plan.ts';
+import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import { deriveApprovalId } from '../approvals/requests.ts';
+import { redactText } from '../platform/common/redaction.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { incidentPartition, prefixes } from '../platform/store/keys.ts';
+import { listItems } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
+
+/** A rejection with its plan, and the plans that it was edited from. The approver did not want those either. */
+export interface RejectedFix {
+  rejection: Rejection;
+  plans: Plan[];
+}
+
+/** Bounds the reads of one screen. The latest are kept. */
+const maxSources = 20;
+
+/** Loads the rejections of an incident and of those that its alerts came from, oldest first. */
+export async function loadRejectedFixes(
+  store: Store,
+  { tenant, id, rejectionsFrom = [] }: Incident,
+): Promise<RejectedFix[]> {
+  const others = await Promise.all(rejectionsFrom.map((source) => loadOwn(store, tenant, source)));
+  const carried = others.flatMap((fixes, index) =>
+    fixes.map(({ rejection, plans }) => ({ rejection: { ...rejection, incident: rejectionsFrom[index] }, plans })),
+  );
+  return [...carried, ...(await loadOwn(store, tenant, id))].sort((a, b) => compareByTime(a.rejection, b.rejection));
+}
+
+/** Like `loadRejectedFixes`, without the plans. */
+export const loadRejections = async (store: Store, incident: Incident): Promise<Rejection[]> =>
+  (await loadRejectedFixes(store, incident)).map(({ rejection }) => rejection);
+
+/** Returns the `rejectionsFrom` of an incident that takes over alerts from `source`. */
+export async function carryRejections(
+  store: Store,
+  source: Incident,
+  target: Pick<Incident, 'id' | 'rejectionsFrom'>,
+): Promise<Incident['rejectionsFrom']> {
+  const added = (await loadRejections(store, source)).map(({ incident = source.id }) => incident);
+  const all = [...new Set([...(target.rejectionsFrom ?? []), ...added])].filter((id) => id !== target.id);
+  return all.length > 0 ? all.slice(-maxSources) : undefined;
+}
+
+async function loadOwn(store: Store, tenant: string, incident: string): Promise<RejectedFix[]> {
+  const pk = incidentPartition(tenant, incident);
+  const decisions = await listItems(store, schemas.decision, pk, prefixes.decision);
+  const votes = decisions.map(({ value }) => value).filter(({ verdict }) => verdict === 'rejected');
+  if (votes.length === 0) return [];
+  const proposals = (await listItems(store, schemas.proposal, pk, prefixes.proposal)).map(({ value }) => value);
+  return votes.flatMap(({ approvalRequest, by, at, reason }) => {
+    // Any other vote has answered the question of a running plan.
+    const proposal = proposals.find(({ id }) => deriveApprovalId(id) === approvalRequest);
+    if (proposal === undefined) return [];
+    const { title, action, target } = proposal.plan;
+    const rejection = { proposal: proposal.id, title: redactText(title), action: action.id, target, by, at, reason };
+    return { rejection, plans: listVersions(proposal, proposals) };
+  });
+}
+
+/** Lists a proposal's plan and the plans that it was edited from, oldest first. */
+function listVersions({ plan, edit }: Proposal, proposals: readonly Proposal[]): Plan[] {
+  const original = proposals.find(({ id }) => id === edit?.proposal);
+  return [...(original ? listVersions(original, proposals) : []), plan];
+}
