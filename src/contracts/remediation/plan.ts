@@ -202,6 +202,17 @@ const PlanPart = z.strictObject({
   confidence: z.number().min(0).max(1).exactOptional(),
 });
 
+/** What one step changes in one object, or in its files. */
+export const DiffPart = z.strictObject({
+  /** The position of the step, from 0. */
+  step: z.int().min(0),
+  /** The name of the object. Absent for the files in Git and for a container. */
+  object: z.string().optional(),
+  /** The lines of a unified diff. Those of an object have no header. */
+  lines: z.array(z.string()),
+});
+export type DiffPart = z.infer<typeof DiffPart>;
+
 /**
  * A remediation plan. Approvals refer to its hash: the SHA-256 of the canonical JSON of the fields that determine what
  * runs.
@@ -256,6 +267,8 @@ export const Plan = z.strictObject({
   overwrittenBy: z.array(Overwrite).min(1).optional(),
   /** The unified diff of the steps. It is rendered from them again whenever the plan is shown. */
   diff: z.string(),
+  /** The same diff as data. It is never stored, and absent for a fix that a user has reported. */
+  diffParts: z.array(DiffPart).optional(),
   /** Describes the rollback. Omitted if the plan has none. */
   rollback: z.string().optional(),
   blastRadius: BlastRadius,

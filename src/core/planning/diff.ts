@@ -1,12 +1,12 @@
 // The diff of a plan. It is rendered from what the steps send, so it cannot show anything else.
 
-import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff';
+import { FILE_HEADERS_ONLY, formatPatch, type StructuredPatch, structuredPatch } from 'diff';
 import { stringify } from 'yaml';
 import { listChangedValues } from '../../contracts/aws/changes.ts';
 import { isRecord, mapChildren } from '../../contracts/common/json.ts';
 import type { Resource } from '../../contracts/common/resource.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
-import type { Plan } from '../../contracts/remediation/plan.ts';
+import type { DiffPart, Plan } from '../../contracts/remediation/plan.ts';
 import type { AwsStep, DeleteStep, DockerStep, PatchStep, PlanStep } from '../../contracts/remediation/step.ts';
 import { formatCount } from '../../text/text.ts';
 import { formatAwsRef } from '../../views/aws/resources.ts';
@@ -26,36 +26,64 @@ import { isPlaceholder, isVariable } from '../platform/common/redaction.ts';
  */
 export function presentPlan(plan: Plan): Plan {
   const isReported = plan.steps.every((step) => step.type === 'command' && step.command === undefined);
-  return redactPlan(isReported ? plan : { ...plan, diff: renderDiff(plan.steps) });
+  return redactPlan(isReported ? { ...plan, diffParts: undefined } : addDiff(plan));
+}
+
+/** Gives a plan the diff of its steps, as text and as parts. */
+export function addDiff(plan: Plan): Plan {
+  const changes = listChanges(plan.steps);
+  return { ...plan, diff: formatChanges(changes), diffParts: changes.map(toPart) };
+}
+
+/** The comparison of an object, or the text of a diff that has another source. */
+type Comparison = StructuredPatch | string;
+type Change = { step: number; comparison: Comparison };
+
+function listChanges(steps: readonly PlanStep[]): Change[] {
+  const files = steps.map((item, step) => ({ step, comparison: (item.type === 'git.change' && item.fileDiff) || '' }));
+  const objects = steps.map((item, step) => ({ step, comparison: compareStep(item) }));
+  return [...files, ...objects].filter(({ comparison }) => comparison !== '');
+}
+
+const formatChanges = (changes: readonly Change[]): string =>
+  escapeHiddenInLines(
+    changes
+      .map(({ comparison }) =>
+        typeof comparison === 'string' ? comparison : formatPatch(comparison, FILE_HEADERS_ONLY),
+      )
+      .join(''),
+  );
+
+function toPart({ step, comparison }: Change): DiffPart {
+  if (typeof comparison === 'string') return { step, lines: escapeHiddenInLines(comparison).trimEnd().split('\n') };
+  const lines = comparison.hunks.flatMap((hunk, index) => (index === 0 ? hunk.lines : ['@@', ...hunk.lines]));
+  return { step, object: escapeHiddenInLines(comparison.oldFileName ?? ''), lines: lines.map(escapeHiddenInLines) };
 }
 
 /**
  * Renders the unified diff of some steps, beginning with the files that they edit in Git. Secret values are hidden, but
  * the diff shows whether they change. A command has no diff, because it is shown itself.
  */
-export function renderDiff(steps: readonly PlanStep[]): string {
-  const files = steps.map((step) => (step.type === 'git.change' && step.fileDiff) || '');
-  return escapeHiddenInLines([...files, ...steps.map(renderStep)].join(''));
-}
+export const renderDiff = (steps: readonly PlanStep[]): string => formatChanges(listChanges(steps));
 
-function renderStep(step: PlanStep): string {
+function compareStep(step: PlanStep): Comparison {
   switch (step.type) {
     case 'kubernetes.patch':
-      return renderPatch(step);
+      return comparePatch(step);
     case 'kubernetes.create':
-      return renderFields(step.ref, undefined, createMask()(step.manifest));
+      return compareFields(step.ref, undefined, createMask()(step.manifest));
     case 'kubernetes.delete':
-      return renderFields(step.ref, createMask()(describeDeleted(step)), undefined);
+      return compareFields(step.ref, createMask()(describeDeleted(step)), undefined);
     case 'kubernetes.evict':
-      return renderFields(
+      return compareFields(
         step.ref,
         createMask()(step.pods.map((pod) => formatRef({ kind: 'Pod', ...pod }))),
         undefined,
       );
     case 'git.change':
-      return step.changes.length > 0 ? renderStep(step.equivalent) : '';
+      return step.changes.length > 0 ? compareStep(step.equivalent) : '';
     case 'aws.change':
-      return renderAwsChange(step);
+      return compareAwsChange(step);
     case 'docker.change':
       return renderDockerChange(step);
     case 'git.keep':
@@ -81,7 +109,7 @@ function describeDeleted({ ref, manifest, dependents }: DeleteStep): unknown {
   };
 }
 
-function renderAwsChange({ ref, change, details = [] }: AwsStep): string {
+function compareAwsChange({ ref, change, details = [] }: AwsStep): StructuredPatch {
   const fields = [...listChangedValues(change), ...details];
   const [before = '', after = ''] = (['before', 'after'] as const).map((side) =>
     fields
@@ -97,7 +125,7 @@ function renderDockerChange({ change }: DockerStep): string {
   return change.action === 'start' ? '-status: stopped\n+status: running\n' : '';
 }
 
-function renderPatch(step: PatchStep): string {
+function comparePatch(step: PatchStep): StructuredPatch {
   const excerpt = readExcerpt(step);
   const versions = [excerpt.before, excerpt.after].map((version) => structuredClone(version));
   const written = step.patch.filter((op) => !isTest(op)).map(({ path }) => parsePointer(path) ?? []);
@@ -106,7 +134,7 @@ function renderPatch(step: PatchStep): string {
   const lists = paths.map(cutAtList);
   const mask = createMask();
   const [before, after] = versions.map((version) => pickPaths(mask(pickPaths(version, lists)), paths));
-  return renderFields(step.ref, before, after);
+  return compareFields(step.ref, before, after);
 }
 
 type Path = readonly string[];
@@ -166,18 +194,15 @@ function cutAtList(path: readonly string[]): readonly string[] {
   return end < 0 ? path : path.slice(0, end);
 }
 
-function renderFields(ref: Resource, oldFields: unknown, newFields: unknown): string {
+function compareFields(ref: Resource, oldFields: unknown, newFields: unknown): StructuredPatch {
   const previous = new Map<string, string>();
   const [before = '', after = ''] = [oldFields, newFields].map((fields) => toYaml(hideVariables(fields, previous)));
   return compareTexts(formatRef(ref), before, after);
 }
 
 /** The excerpts are small, so all context is shown. This makes clear which container a line belongs to. */
-const compareTexts = (name: string, before: string, after: string): string =>
-  createTwoFilesPatch(name, name, before, after, 'current', 'planned', {
-    context: 200,
-    headerOptions: FILE_HEADERS_ONLY,
-  });
+const compareTexts = (name: string, before: string, after: string): StructuredPatch =>
+  structuredPatch(name, name, before, after, 'current', 'planned', { context: 200 });
 
 const toYaml = (value: unknown): string =>
   value === undefined ? '' : stringify(value, { lineWidth: 0, aliasDuplicateObjects: false });

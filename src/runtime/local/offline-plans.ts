@@ -10,6 +10,7 @@ import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
 import { createClusterState } from '../../core/evidence/state/cluster-state.ts';
 import { buildPlan } from '../../core/planning/build-plan.ts';
 import { addOverwrites } from '../../core/planning/deployers/overwrites.ts';
+import { addDiff } from '../../core/planning/diff.ts';
 import { addDeclarations, fetchPlanningState } from '../../core/planning/live-state.ts';
 import { findRecommended } from '../../core/planning/opinions.ts';
 import { omitRepeatedWrites } from '../../core/planning/same-writes.ts';
@@ -88,7 +89,7 @@ export async function buildOfflinePlans(options: {
       unplanned.push({ rank, object, reason: draft.refused });
       continue;
     }
-    const plan = addOverwrites(draft.plan, state);
+    const plan = addDiff(addOverwrites(draft.plan, state));
     if (plan.inputs !== undefined) {
       const needed = plan.inputs.map(describeInput).join('; ');
       unplanned.push({ rank, object, reason: `${plan.action.id} needs a value from an approver: ${needed}` });
@@ -117,6 +118,6 @@ export async function buildOfflinePlans(options: {
   );
   return {
     ...result,
-    options: built.flatMap((item) => ('plan' in item ? { rank: item.rank, plan: item.plan, ...place } : [])),
+    options: built.flatMap((item) => ('plan' in item ? { rank: item.rank, plan: addDiff(item.plan), ...place } : [])),
   };
 }

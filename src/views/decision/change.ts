@@ -179,7 +179,9 @@ function listChanges(context: PlanContext, readers: Readers, steps: readonly Ste
   const { plan, maxDiffLines } = context;
   if (isAboutUndo(context)) {
     const positions = steps.map(({ number }) => number - 1);
-    return describeDiff({ ...plan, diff: deriveUndoDiff(plan, positions) }, maxDiffLines);
+    const diffParts = deriveUndoDiff(plan, positions);
+    const diff = diffParts.flatMap(({ object = [], lines }) => [object, lines].flat()).join('\n');
+    return describeDiff({ ...plan, diff, diffParts }, maxDiffLines);
   }
   const showsCommands = readers === 'users' && !isStale(context);
   const atSource = showsCommands ? plan.reverses?.command : undefined;
@@ -197,7 +199,8 @@ function listChanges(context: PlanContext, readers: Readers, steps: readonly Ste
 }
 
 function describeDiff(plan: Plan, maxLines: number | undefined): Change[] {
-  const { text, isCut } = shortenDiff(plan, maxLines);
+  const { diffParts = [{ step: 0, lines: plan.diff.trimEnd().split('\n') }] } = plan;
+  const { text, isCut } = shortenDiff(diffParts, plan, maxLines);
   const whole = text === plan.diff.trimEnd() ? undefined : { text: plan.diff, isCut };
   return text === '' ? [] : [{ label: 'Diff', text, isDiff: true, ...(whole && { whole }) }];
 }

@@ -1,18 +1,13 @@
 // A plan's diff as it stands beside a decision: every changed line if they fit, and otherwise those that matter most.
 
 import { isRecord } from '../../contracts/common/json.ts';
-import type { Plan } from '../../contracts/remediation/plan.ts';
+import type { DiffPart, Plan } from '../../contracts/remediation/plan.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
 import { formatCount, truncateText } from '../../text/text.ts';
 
 const maxLineLength = 200;
 /** How much of a long line stays on each side of what differs in it. */
 const marginLength = 40;
-/** The header of the diff of one object. The diff of a file in Git has another, and keeps its context. */
-export const objectHeader = /^--- (.+)\tcurrent\n\+\+\+ .+\tplanned\n@@ .+ @@\n/;
-
-/** Divides a diff before the header of each object. */
-export const splitByObject = (diff: string): string[] => diff.split(/^(?=--- .+\tcurrent$)/m);
 
 /** A diff that fits on the screen of a phone. */
 export interface ShortDiff {
@@ -26,24 +21,27 @@ export interface ShortDiff {
  *
  * @param maxLines - At least 5, because three lines can name the object and say what is left out.
  */
-export function shortenDiff(plan: Pick<Plan, 'diff' | 'steps' | 'evidence'>, maxLines = 20): ShortDiff {
-  const parts = splitByObject(plan.diff);
-  const withContext = parts.flatMap((part) => listLines(part, plan.steps, true));
+export function shortenDiff(
+  parts: readonly DiffPart[],
+  plan: Pick<Plan, 'steps' | 'evidence'>,
+  maxLines = 20,
+): ShortDiff {
+  const withContext = parts.flatMap((part) => listLines(part, plan.steps[part.step], true));
   const all =
-    withContext.length <= maxLines ? withContext : parts.flatMap((part) => listLines(part, plan.steps, false));
+    withContext.length <= maxLines
+      ? withContext
+      : parts.flatMap((part) => listLines(part, plan.steps[part.step], false));
   const lines = selectLines(all.map(trimSharedText), plan, maxLines);
   const isCut = all.length > maxLines || lines.some((line) => isChanged(line) && line.length > maxLineLength);
   return { text: lines.map((line) => truncateText(line, maxLineLength)).join('\n'), isCut };
 }
 
-function listLines(part: string, steps: readonly PlanStep[], hasContext: boolean): string[] {
-  const name = objectHeader.exec(part)?.[1];
-  const body = part.replace(objectHeader, '').trimEnd().split('\n');
-  if (name === undefined) return body;
-  const own = steps.filter(({ ref }) => name === `${ref.kind.toLowerCase()}/${ref.namespace}/${ref.name}`);
-  if (own.length > 0 && own.every(isRestart)) return [`${name}: a new checksum restarts the pods`];
-  if (own.length > 0 && own.every(deletesOneObject)) return [`${name}: deleted`];
-  return [name, ...foldParents(hasContext ? body : omitContext(body))];
+/** The diff of a file in Git keeps its context. */
+function listLines({ object, lines }: DiffPart, step: PlanStep | undefined, hasContext: boolean): string[] {
+  if (object === undefined) return lines;
+  if (step && isRestart(step)) return [`${object}: a new checksum restarts the pods`];
+  if (step && deletesOneObject(step)) return [`${object}: deleted`];
+  return [object, ...foldParents(hasContext ? lines : omitContext(lines))];
 }
 
 const deletesOneObject = (step: PlanStep): boolean => step.type === 'kubernetes.delete' && !step.dependents?.length;

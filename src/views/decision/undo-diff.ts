@@ -1,27 +1,30 @@
 // The diff of a request that is about undoing some steps of a plan.
 
-import type { Plan } from '../../contracts/remediation/plan.ts';
-import { objectHeader, splitByObject } from './short-diff.ts';
+import type { DiffPart, Plan } from '../../contracts/remediation/plan.ts';
 
 /**
- * Returns what undoing some steps changes, or an empty text if the plan's diff does not tell. It does tell for a plan of
- * patches, which has one part for each step.
+ * Returns what undoing some steps changes, or nothing if the plan's diff does not tell. It does tell for a plan of patches.
  *
  * @param positions - The positions of the steps, in the order in which they are undone.
  */
-export function deriveUndoDiff({ diff, steps }: Pick<Plan, 'diff' | 'steps'>, positions: readonly number[]): string {
-  const parts = splitByObject(diff);
-  if (parts.length !== steps.length || steps.some(({ type }) => type !== 'kubernetes.patch')) return '';
-  return positions.map((position) => reversePart(parts[position] ?? '')).join('');
+export function deriveUndoDiff(
+  { diffParts = [], steps }: Pick<Plan, 'diffParts' | 'steps'>,
+  positions: readonly number[],
+): DiffPart[] {
+  if (steps.some(({ type }) => type !== 'kubernetes.patch')) return [];
+  return positions
+    .flatMap((position) => diffParts.filter(({ step }) => step === position))
+    .map((part) => ({ ...part, lines: reverseLines(part.lines) }));
 }
 
-function reversePart(part: string): string {
-  const [header = ''] = objectHeader.exec(part) ?? [];
-  const body = part
-    .slice(header.length)
-    .replace(
-      /^((?:-.*\n)*)((?:\+.*\n)*)/gm,
-      (_, removed: string, added: string) => added.replace(/^\+/gm, '-') + removed.replace(/^-/gm, '+'),
-    );
-  return (header + body).replace(/^@@ -(\S+) \+(\S+) @@$/gm, '@@ -$2 +$1 @@');
+/** Swaps the added and the removed lines. In each run of changed lines, the removed ones still come first. */
+function reverseLines(lines: readonly string[]): string[] {
+  const reversed: string[] = [];
+  let runStart = 0;
+  for (const line of lines) {
+    if (line.startsWith('+')) reversed.splice(runStart++, 0, `-${line.slice(1)}`);
+    else if (line.startsWith('-')) reversed.push(`+${line.slice(1)}`);
+    else runStart = reversed.push(line);
+  }
+  return reversed;
 }

@@ -1,6 +1,5 @@
-import { formatWeekly } from '../../contracts/common/time.ts';
 import type { Freeze, Hold, Policy, PolicyCondition } from '../../contracts/remediation/policy.ts';
-import { formatUtcMinute } from '../common/time.ts';
+import { formatUtcMinute, formatWeekly } from '../common/time.ts';
 
 /** Says when a freeze applies, for example `until 2027-01-04 00:00 every Mon,Tue 20:00-07:00 UTC`. */
 export function describeFreezeTimes({ start, end, weekly, timeZone }: Freeze): string {

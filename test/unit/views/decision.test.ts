@@ -9,7 +9,7 @@ import type { PlanStep } from '../../../src/contracts/remediation/step.ts';
 import { buildPatchStep } from '../../../src/core/actions/kubernetes-steps.ts';
 import { describeRequestMessage } from '../../../src/core/notifications/content.ts';
 import { renderContent } from '../../../src/core/notifications/email-blocks.ts';
-import { renderDiff } from '../../../src/core/planning/diff.ts';
+import { addDiff } from '../../../src/core/planning/diff.ts';
 import { listRemarks } from '../../../src/views/decision/remarks.ts';
 import type { PlanContext, Readers } from '../../../src/views/decision/section.ts';
 import { describeDecision } from '../../../src/views/decision/view.ts';
@@ -128,7 +128,7 @@ test('a warning that quotes the diff keeps only what it adds', () => {
 /** Builds a step that scales the Deployment `cart`, which has three replicas. */
 const scaleTo = (after: number): PlanStep =>
   buildPatchStep(deployment(), [{ path: '/spec/replicas', before: 3, after }], { source: 'state' });
-const withSteps = (...steps: PlanStep[]): Plan => ({ ...plan, steps, diff: renderDiff(steps) });
+const withSteps = (...steps: PlanStep[]): Plan => addDiff({ ...plan, steps });
 
 test('the steps of a plan are listed if its diff is cut, because that can leave out an object', () => {
   const listSteps = (maxDiffLines: number) =>

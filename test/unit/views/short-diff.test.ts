@@ -5,9 +5,8 @@ import { shortenDiff } from '../../../src/views/decision/short-diff.ts';
 import { deployment } from '../../support/builders/actions.ts';
 
 function shorten(lines: string[], ...observed: string[]) {
-  const diff = ['--- a\tcurrent', '+++ a\tplanned', '@@ -1 +1 @@', ...lines].join('\n');
   const evidence = observed.map((message) => ({ id: 'e1', from: 'logs', message }));
-  const { text, isCut } = shortenDiff({ diff, steps: [], evidence });
+  const { text, isCut } = shortenDiff([{ step: 0, object: 'a', lines }], { steps: [], evidence });
   return { lines: text.split('\n'), isCut };
 }
 
@@ -87,15 +86,15 @@ test.each<[string, PlanStep, string]>([
   ['a deletion', buildDeleteStep(deployment(), { source: 'state' }), ': deleted'],
 ])('a short diff has words in place of lines only if they tell the whole change: %s', (_, step, expected) => {
   const name = 'deployment/shop/cart';
-  const diff = `--- ${name}\tcurrent\n+++ ${name}\tplanned\n@@ -1 +0,0 @@\n-the change\n`;
-  expect(shortenDiff({ diff, steps: [step], evidence: [] }).text).toBe(name + expected);
+  const parts = [{ step: 0, object: name, lines: ['-the change'] }];
+  expect(shortenDiff(parts, { steps: [step], evidence: [] }).text).toBe(name + expected);
 });
 
 test('a smaller screen gets fewer lines, and still the one that the evidence mentions', () => {
-  const diff = Array.from({ length: 15 }, (_, index) => `+key${index}: 1`).join('\n');
-  const plan = { diff, steps: [], evidence: [{ id: 'e1', from: 'logs', message: 'key12 is invalid' }] };
-  const { text, isCut } = shortenDiff(plan, 10);
-  expect([shortenDiff(plan).isCut, isCut]).toEqual([false, true]);
+  const parts = [{ step: 0, lines: Array.from({ length: 15 }, (_, index) => `+key${index}: 1`) }];
+  const plan = { steps: [], evidence: [{ id: 'e1', from: 'logs', message: 'key12 is invalid' }] };
+  const { text, isCut } = shortenDiff(parts, plan, 10);
+  expect([shortenDiff(parts, plan).isCut, isCut]).toEqual([false, true]);
   expect(text.split('\n').length).toBeLessThanOrEqual(10);
   expect(text).toContain('+key12');
 });
