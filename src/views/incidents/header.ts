@@ -16,6 +16,8 @@ type HeaderIncident = Pick<Incident, 'triage' | 'cluster' | 'namespace' | 'resou
 type HeaderProposal = Pick<Proposal, 'id' | 'plan' | 'cluster'>;
 
 const maxQuoteLength = 200;
+/** More would push the buttons off the first screen of a phone. */
+const maxObserved = 2;
 
 /**
  * Builds the header of an incident.
@@ -56,7 +58,7 @@ export function describeWhy(
   const isOver = isHealthyAgain(state) || state === 'closed';
   const exhibits = cause.evidence.filter(({ type }) => !isOver || type === 'change');
   const isInTitle = exhibits.length > 0 && !isOver && !cause.isFromLlm && title.includes(cause.why.replace(/\.$/, ''));
-  const evidence = plan ? selectEvidence([...exhibits, ...(isOver ? [] : (cause.decisive ?? []))], plan) : exhibits;
+  const evidence = plan ? selectEvidence(exhibits, isOver ? [] : (cause.decisive ?? []), plan) : exhibits;
   const opinion = plan?.opinion?.verdict === 'recommended' && !cause.isFromLlm ? plan.opinion.reason : undefined;
   return {
     why: [
@@ -87,10 +89,10 @@ export function explainPlan({ rootCause, origin, evidence }: Plan): Cause {
 }
 
 /** The diff of a blamed change adds the fault, so above a plan it would be taken for that plan's diff. */
-function selectEvidence(evidence: readonly Exhibit[], { reverses }: Plan): Exhibit[] {
-  const observed = evidence.filter(({ type }) => type !== 'change');
+function selectEvidence(evidence: readonly Exhibit[], decisive: readonly Exhibit[], { reverses }: Plan): Exhibit[] {
+  const observed = evidence.filter(({ type }) => type !== 'change').slice(0, maxObserved);
   const change = reverses === undefined ? evidence.find(({ type }) => type === 'change') : undefined;
-  return [...observed, ...(change ? [{ ...change, lines: [] }] : [])];
+  return [...observed, ...decisive, ...(change ? [{ ...change, lines: [] }] : [])];
 }
 
 const getText = ({ caption, lines }: Exhibit): string => (lines.join(' ') || caption).replace(/\.$/, '');

@@ -101,7 +101,7 @@ test('a freeze suspends auto-approval, and holds the approved plan until it ends
   const end = addSeconds(server.now(), 240).slice(0, 16);
   await server.save({ ...automatic, freezes: [{ ...always, end }] });
   const request = await server.openApprovalRequest();
-  expect(JSON.stringify(await server.call('GET', 'approvals'))).toContain('cannot start while freeze');
+  expect(JSON.stringify(await server.call('GET', 'approvals'))).toContain('"hold":{"type":"freeze"');
   await server.answer(request);
   await server.waitFor('execution_blocked');
   expect(JSON.stringify(await server.call('GET', `incidents/${request.incident}`))).toContain(

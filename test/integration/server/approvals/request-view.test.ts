@@ -137,11 +137,9 @@ test('no title or advice repeats a fix that the model has opposed, or its findin
 
 test.for([
   ['release-needs-a-new-secret', /Why .*HOOK_ENCRYPTION_KEY.* Fix /],
-  ['dead-letters-after-an-outage', /Why .*503.* Fix /],
-  ['dead-letters-after-an-outage', /Why .*07:51.* Fix /],
+  ['dead-letters-after-an-outage', /Why .*503.*until 07:51.* Fix /],
 ] as const)('the request for %s has the decisive evidence %s', async ([name, expected]) => {
   const server = await startReportServer(readReport(repoPath(`test/fixtures/aws-reports/${name}`)), { env: {} });
   const screen = formatIncident(await server.investigate(), 'mendgate');
-  console.log(screen);
   expect(screen.replace(/\s+/g, ' ')).toMatch(expected);
 });

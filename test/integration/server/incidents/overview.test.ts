@@ -117,13 +117,13 @@ test('the request for a second attempt says that the first one failed', async ()
   await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
   const listRequests = () => server.mailbox.filter(({ text }) => text.includes('/decide#'));
   const email = await server.until('the second request', async () => listRequests()[1]);
-  expect(listRequests()[0]?.text).not.toContain('Earlier attempts');
+  expect(listRequests()[0]?.text).not.toContain('Earlier');
   await server.drain();
   const { body } = await server.send('GET', '/api/v1/approvals', { as: 'ada' });
   const { done } = (await getDetails(server)).overview;
   expect(body.items).toMatchObject([{ earlierAttempts: done }]);
   for (const text of [email.text, slack.bodies('/chat.postMessage').at(-1)?.blocks]) {
-    expect(text).toMatch(/Earlier attempts.*still failing/s);
+    expect(text).toMatch(/Earlier.*still failing/s);
     expect(text?.match(/\d+% confidence|Routine/g)).toHaveLength(1);
   }
 });

@@ -1,8 +1,10 @@
 // Freezes and limits, for a plan that a rule would approve on a Monday at 12:00 UTC.
+
 import { expect, test } from 'vitest';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import type { Freeze } from '../../../../src/contracts/remediation/policy.ts';
 import { prepareStart } from '../../../../src/core/policy/limits.ts';
+import { describeHold } from '../../../../src/views/remediation/policy.ts';
 import { createModelStore } from '../../../support/port-contracts/store/model.ts';
 import { buildCase, decideOn, explain, type Situation } from './situations.ts';
 
@@ -30,7 +32,6 @@ test.for<[string, Freeze[], 'runs' | 'asks' | 'waits']>([
   const { policy, freeze } = decideOn(automatic, { policy: { freezes } });
   expect(policy.verdict).toBe(outcome === 'runs' ? 'allow' : 'needs_approval');
   expect(freeze).toEqual(outcome === 'waits' ? expect.stringContaining('"sale"') : undefined);
-  expect(policy.warning).toEqual(freeze && expect.stringMatching(/^This plan cannot start while freeze "sale"/));
 });
 
 test('a freeze does not withdraw the approval of a running plan', () => {
@@ -58,7 +59,7 @@ test('an hourly limit counts each plan once, for an hour, and a freeze stops eve
   const [{ policy }, { facts, now }] = buildCase({ policy: { limits, freezes: [weekly(2)] } });
   async function start(id: string, seconds: number): Promise<string> {
     const result = await prepareStart(store, { tenant: 'shop', id }, { policy, facts, now: addSeconds(now, seconds) });
-    if ('blocked' in result) return result.blocked;
+    if ('hold' in result) return describeHold(result.hold);
     await store.write(result.writes);
     return 'started';
   }
