@@ -5,12 +5,12 @@ import FormField from '@cloudscape-design/components/form-field';
 import Header from '@cloudscape-design/components/header';
 import Input from '@cloudscape-design/components/input';
 import SpaceBetween from '@cloudscape-design/components/space-between';
-import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useLocationProperty } from 'wouter/use-browser-location';
 import { api } from '../api/client.ts';
 import { useCurrentUser } from '../app/session.ts';
 import { ErrorAlert } from '../components/section.tsx';
+import { useSubmit } from '../forms/use-submit.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
 /** Confirms a `mendgate access login`. The code must be typed, so that one click on a stranger's link is not enough. */
@@ -27,7 +27,7 @@ export function CliLoginPage(): ReactNode {
 function Confirmation({ id, name }: { id: string; name: string }): ReactNode {
   const me = useCurrentUser();
   const [code, setCode] = useState('');
-  const login = useMutation({
+  const login = useSubmit({
     mutationFn: () => api.call('confirm-login', { body: { id, name, code } }),
   });
   if (login.isSuccess) return <Alert type="success">The CLI is signed in. You can close this tab.</Alert>;

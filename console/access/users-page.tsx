@@ -8,9 +8,18 @@ import { useFullList } from '../api/full-list.ts';
 import { useIsShown } from '../app/features.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { useSiteConfig } from '../app/session.ts';
-import { confirm, type Field, FormDialog, type FormValues, splitList } from '../components/form-dialog.tsx';
+import {
+  confirm,
+  type DialogForm,
+  EditDialog,
+  type Field,
+  FormDialog,
+  type FormValues,
+  splitList,
+} from '../components/form-dialog.tsx';
 import { type Dialogs, ResourceTable } from '../components/resource-table.tsx';
 import { type NewSecret, SecretAlert } from '../components/secret-alert.tsx';
+import { InlineText } from '../components/untrusted-text.tsx';
 import { projectsField } from './projects-field.ts';
 
 const signInLabels: Record<SignInState, string> = {
@@ -107,16 +116,26 @@ const buildUsersField = (existing: readonly UserView[]): Field => ({
   },
 });
 
-const listAccessFields = (role: Role, projects?: string): Field[] => [
-  { name: 'role', label: 'Role', options: Role.options, initial: role },
+/** Without a role, the user was removed, and stays so until someone chooses one. */
+const listAccessFields = (role: Role | undefined, projects?: string): Field[] => [
+  { name: 'role', label: 'Role', options: Role.options, initial: role, ...(!role && { blankOption: 'No access' }) },
   { ...projectsField, initial: projects },
 ];
 
 const listFields = (user: UserView): Field[] => [
   { name: 'name', label: 'Name', required: true, initial: user.name },
   { name: 'email', label: 'Email', description: 'For signing in and for notifications.', initial: user.email },
-  ...listAccessFields(getRole(user) ?? 'viewer', user.projects?.join(', ')),
+  ...listAccessFields(getRole(user), user.projects?.join(', ')),
 ];
+
+type ToBody = (values: FormValues, current: UserView) => RequestBody<'update-user'>;
+
+const toUpdate: ToBody = ({ name, email = null, role, projects = '' }, current) => ({
+  name,
+  email,
+  ...(role !== getRole(current) && { roles: [role as Role] }),
+  ...(projects !== (current.projects?.join(', ') ?? '') && { projects: projects ? splitList(projects) : null }),
+});
 
 function listDialogs(
   user: UserView,
@@ -124,21 +143,28 @@ function listDialogs(
   showWarning: (result: { warning?: string | undefined }) => void,
 ): Dialogs {
   const { id } = user;
-  const update = (body: RequestBody<'update-user'>) =>
-    api.call('update-user', { params: { user: id }, body, ifMatch: `"${user.version}"` }).then(showWarning);
-  const save = ({ name, email = '', role, projects = '' }: FormValues) =>
-    update({
-      name,
-      email: email || null,
-      ...(role !== getRole(user) && { roles: [role as Role] }),
-      ...(projects !== (user.projects?.join(', ') ?? '') && { projects: projects ? splitList(projects) : null }),
-    });
+  const change = (title: string, text: string, listInputs: (current: UserView) => Field[], toBody: ToBody) => {
+    async function load(): Promise<DialogForm> {
+      const params = { user: id };
+      const { body: current, etag } = await api.callWithEtag('get-user', { params });
+      const submit = (values: FormValues) =>
+        api.call('update-user', { params, body: toBody(values, current), ifMatch: etag }).then(showWarning);
+      return {
+        version: etag,
+        fields: listInputs(current),
+        submit,
+        children: <InlineText text={text} maxLength={1000} />,
+      };
+    }
+    return (onClose: () => void) => <EditDialog title={title} load={load} onClose={onClose} />;
+  };
   const hasAccess = user.roles.length > 0;
   return {
-    Edit: (onClose) => (
-      <FormDialog title="Edit user" fields={listFields(user)} submit={save} onClose={onClose}>
-        <span>Changes apply to {id} immediately. A new email address can end their sessions and tokens.</span>
-      </FormDialog>
+    Edit: change(
+      'Edit user',
+      `Changes apply to ${id} immediately. A new email address can end their sessions and tokens.`,
+      listFields,
+      toUpdate,
     ),
     'Sign-in link':
       user.signIn === 'link' &&
@@ -147,15 +173,19 @@ function listDialogs(
       ),
     'Sign out':
       hasAccess &&
-      confirm('Sign out everywhere', `This revokes all sessions, CLI logins and service tokens of ${id}.`, () =>
-        update({ signOut: true }),
+      change(
+        'Sign out everywhere',
+        `This revokes all sessions, CLI logins and service tokens of ${id}.`,
+        () => [],
+        () => ({ signOut: true }),
       ),
     Remove:
       hasAccess &&
-      confirm(
+      change(
         'Remove user',
         `${id} loses access, and their service tokens stop working. Their audit history is kept.`,
-        () => update({ roles: [] }),
+        () => [],
+        () => ({ roles: [] }),
       ),
   };
 }

@@ -1,7 +1,10 @@
 import { Bytes } from '../../src/contracts/api/common.ts';
-import { Problem } from '../../src/contracts/common/errors.ts';
+import { MendgateError, Problem, toProblem } from '../../src/contracts/common/errors.ts';
 import { createClient, type HttpRequest, type HttpResult } from '../../src/shared/api/client.ts';
+import { toSentence } from '../../src/text/text.ts';
+import { toDisplayLine } from '../view-models/text.ts';
 import { logFailedRequest } from './error-log.ts';
+import { sendIdempotently } from './idempotency.ts';
 
 /** A failed API request. `status` is 0 for a network error and -1 for an error in the console. */
 export class ApiError extends Error {
@@ -26,7 +29,7 @@ export function setTokenProvider(provider: (() => Promise<string | undefined>) |
 }
 
 /** The API of this origin. A call throws `ApiError` if it fails or the response does not match the route's schema. */
-export const api = createClient(async (request) => readResponse(request, await send(request)));
+export const api = createClient(async (request) => readResponse(request, await sendIdempotently(request, send)));
 
 async function readResponse({ route, path }: HttpRequest, response: Response): Promise<HttpResult> {
   const etag = response.headers.get('etag') ?? undefined;
@@ -98,10 +101,18 @@ function parseApiError(status: number, body: unknown): ApiError {
 }
 
 /** Converts any thrown value to an `ApiError`. */
-export const toApiError = (error: unknown): ApiError =>
-  error instanceof ApiError
-    ? error
-    : new ApiError(-1, error instanceof Error ? error.message : String(error), 'This is a bug in the console.');
+export function toApiError(error: unknown): ApiError {
+  if (error instanceof ApiError) return error;
+  if (error instanceof MendgateError) return parseApiError(toProblem(error).status, toProblem(error));
+  return new ApiError(-1, error instanceof Error ? error.message : String(error), 'This is a bug in the console.');
+}
+
+/** Words an error. A conflict with the current state is headed by what has happened, and any other error by `header`. */
+export function describeError(header: string, error: unknown): { header: string; text: string } {
+  const { status, message, hint } = toApiError(error);
+  if (status !== 409 && status !== 412) return { header, text: `${message}. ${hint}` };
+  return { header: toDisplayLine(toSentence(message).replace(/\.$/, ''), 300), text: hint };
+}
 
 /** Downloads a blob as `application/octet-stream`, so that the browser never renders untrusted content. */
 export function saveAs(bytes: Blob, name: string): void {

@@ -50,7 +50,7 @@ export async function uploadFiles(
   for (const batch of splitIntoJobs(usable)) {
     const uploaded: UploadedFile[] = [];
     for (const file of batch) uploaded.push(await uploadFile(file));
-    const request = { body: { files: uploaded }, idempotencyKey: crypto.randomUUID() };
+    const request = { body: { files: uploaded } };
     listener.onJob(await retry(() => api.call('create-knowledge-job', request)));
   }
 }

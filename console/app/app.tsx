@@ -6,6 +6,7 @@ import { Route, Switch } from 'wouter';
 import { ApiError } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { ErrorBoundary } from '../components/error-boundary.tsx';
+import { DialogHost } from '../forms/dialog-host.tsx';
 import { NotificationsProvider } from './notifications.tsx';
 import { clearSession } from './session.ts';
 import { Shell } from './shell.tsx';
@@ -45,19 +46,21 @@ export const App = (): ReactNode => (
     <QueryClientProvider client={client}>
       <NotificationsProvider>
         <ErrorBoundary label="The console">
-          <Suspense fallback={null}>
-            <Switch>
-              <Route path="/decide">
-                <ApprovalLinkPage />
-              </Route>
-              <Route path="/sign-in">
-                <SignInPage />
-              </Route>
-              <Route>
-                <Shell />
-              </Route>
-            </Switch>
-          </Suspense>
+          <DialogHost>
+            <Suspense fallback={null}>
+              <Switch>
+                <Route path="/decide">
+                  <ApprovalLinkPage />
+                </Route>
+                <Route path="/sign-in">
+                  <SignInPage />
+                </Route>
+                <Route>
+                  <Shell />
+                </Route>
+              </Switch>
+            </Suspense>
+          </DialogHost>
         </ErrorBoundary>
       </NotificationsProvider>
     </QueryClientProvider>

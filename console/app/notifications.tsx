@@ -1,6 +1,6 @@
 import type { FlashbarProps } from '@cloudscape-design/components/flashbar';
 import { createContext, type ReactNode, useCallback, useContext, useMemo, useRef, useState } from 'react';
-import { toApiError } from '../api/client.ts';
+import { describeError } from '../api/client.ts';
 import { Message } from '../components/untrusted-text.tsx';
 
 /** A notification shown at the top of the page. */
@@ -50,8 +50,8 @@ export function NotificationsProvider({ children }: { children: ReactNode }): Re
       items,
       notify,
       notifyError: (header, error) => {
-        const { message, hint } = toApiError(error);
-        notify({ type: 'error', header, content: <Message text={`${message}. ${hint}`} maxLength={1000} /> });
+        const { text, ...heading } = describeError(header, error);
+        notify({ type: 'error', ...heading, content: <Message text={text} maxLength={1000} /> });
       },
     }),
     [items, notify],

@@ -4,10 +4,11 @@ import { useKillSwitch } from '../api/queries.ts';
 import { type CommandDialog, CommandDialogs } from '../commands/command-dialogs.tsx';
 import { DemoBanner } from '../components/labels.tsx';
 import { followLink } from '../components/router-link.tsx';
+import { useDialog } from '../forms/dialog-host.tsx';
 import { toDisplayLine } from '../view-models/text.ts';
 import { useDemoMenu } from './demo-menu.ts';
 import { useConnectionState, usePollIntervalMs } from './event-stream-provider.tsx';
-import { KillSwitchDialog } from './kill-switch.tsx';
+import { ResumeDialog, StopDialog } from './kill-switch.tsx';
 import { useNotifications } from './notifications.tsx';
 import { usePreference } from './preferences.ts';
 import { canApprove, useCurrentUser, useSignOut, useSiteConfig } from './session.ts';
@@ -36,7 +37,8 @@ export function TopBar(): ReactNode {
   useTabTitle();
   const demoMenu = useDemoMenu();
   const [theme, setTheme] = useState(loadTheme);
-  const [isConfirming, setIsConfirming] = useState(false);
+  const openDialog = useDialog();
+  const KillSwitchDialog = killSwitch?.stopped ? ResumeDialog : StopDialog;
   return (
     <>
       <TopNavigation
@@ -70,7 +72,7 @@ export function TopBar(): ReactNode {
                   iconName: killSwitch.stopped ? ('play' as const) : ('status-stopped' as const),
                   text: 'Kill switch',
                   ariaLabel: killSwitch.stopped ? 'Turn off the kill switch' : 'Turn on the kill switch',
-                  onClick: () => setIsConfirming(true),
+                  onClick: () => openDialog((onClose) => <KillSwitchDialog onClose={onClose} />),
                 },
               ]
             : []),
@@ -91,9 +93,6 @@ export function TopBar(): ReactNode {
       />
       <DemoBanner site={site} />
       <CommandDialogs dialog={dialog} onChange={setDialog} />
-      {isConfirming && killSwitch !== undefined && (
-        <KillSwitchDialog stopped={killSwitch.stopped} onClose={() => setIsConfirming(false)} />
-      )}
     </>
   );
 }

@@ -58,7 +58,7 @@ export const Freezes = (form: SettingForm<'policy'>): ReactNode => (
     isOptional
     description="Nothing is approved automatically during a freeze. Mendgate still investigates and plans."
     noun="freeze"
-    items={form.document.freezes ?? []}
+    listItems={({ freezes = [] }) => freezes}
     getName={({ name }) => name}
     columns={{
       Name: ({ name }) => name,
@@ -80,7 +80,7 @@ export const Windows = (form: SettingForm<'workflow'>): ReactNode => (
     isOptional
     description="If there are any, an approved or auto-approved plan waits for the next one."
     noun="window"
-    items={form.document.windows}
+    listItems={({ windows }) => windows}
     getName={formatWeekly}
     columns={{ Period: formatWeekly }}
     listFields={(weekly) => [

@@ -47,13 +47,12 @@ function listScopeFields(current: ResourceMatcher | undefined, edits: FormValues
 
 /** Edits the operating mode and its limits. */
 export function Mode(form: SettingForm<'autonomy'>): ReactNode {
-  const { mode, minConfidence, minSuccesses } = form.document;
   const { shape } = AutonomySettings;
   return (
     <FieldSection
       form={form}
       title="Operating mode"
-      fields={[
+      listFields={({ mode, minConfidence, minSuccesses }) => [
         modeField(mode),
         numberField('minConfidence', 'Minimum confidence (0 to 1)', minConfidence, shape.minConfidence),
         numberField('minSuccesses', 'Times that a fix must have worked', minSuccesses, shape.minSuccesses),
@@ -69,13 +68,13 @@ export function Mode(form: SettingForm<'autonomy'>): ReactNode {
 
 /** Edits the places that have another operating mode. */
 export const ModeExceptions = (form: SettingForm<'autonomy'>): ReactNode => (
-  <SettingList<AutonomySettings['overrides'][number]>
+  <SettingList<'autonomy', AutonomySettings['overrides'][number]>
     form={form}
     title="Exceptions to the mode"
     isOptional
     description="The first match replaces the operating mode."
     noun="exception"
-    items={form.document.overrides}
+    listItems={({ overrides }) => overrides}
     getName={formatMatcher}
     columns={{ 'Applies to': formatMatcher, Mode: (item) => modes[item.mode].label }}
     listFields={(item, edits) => [...listScopeFields(item, edits), modeField(item?.mode ?? 'supervised')]}

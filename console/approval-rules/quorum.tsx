@@ -21,13 +21,13 @@ export const Quorum = (form: SettingForm<'workflow'>): ReactNode => (
     form={form}
     title="Required approvals"
     description="How many approvers or owners must approve a plan. Raising a number also applies to open requests and approved plans. Lowering it applies only to new requests."
-    fields={[
-      ...Risk.options.map((risk) => numberField(risk, riskLabels[risk], form.document.approvals?.[risk] ?? 1, Count)),
+    listFields={({ approvals, singleApprover }) => [
+      ...Risk.options.map((risk) => numberField(risk, riskLabels[risk], approvals?.[risk] ?? 1, Count)),
       {
         name: 'single',
         label: 'Single-approver mode',
         description: 'For evaluating Mendgate alone. It applies only while one user can approve.',
-        initial: form.document.singleApprover ? 'on' : 'off',
+        initial: singleApprover ? 'on' : 'off',
         choices: singleApproverChoices,
       },
     ]}

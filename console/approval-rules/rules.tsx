@@ -38,7 +38,6 @@ const AlwaysAsked = (): ReactNode => (
 /** Edits the conditions of the policy and their order, and says what overrules them. */
 export function Rules({ form, autonomy }: { form: SettingForm<'policy'>; autonomy: AutonomySettings }): ReactNode {
   const policy = form.document;
-  const rules = listConditions(policy);
   const overruling = describeOverruling(policy, autonomy);
   const warning = overruling && (
     <Alert type="warning">
@@ -54,34 +53,34 @@ export function Rules({ form, autonomy }: { form: SettingForm<'policy'>; autonom
       notice={warning}
       note={warning || minimum}
       noun="rule"
-      items={rules}
+      listItems={listConditions}
       getName={({ id }) => id}
       columns={{
-        Rule: (rule) => `${rules.indexOf(rule) + 1}. ${rule.id}`,
+        Rule: (rule) => `${policy.order.indexOf(rule.id) + 1}. ${rule.id}`,
         When: ({ when }) => describeCondition(when),
         Then: (rule) => describeOutcome(policy, rule),
       }}
-      listFields={(rule) => [
+      listFields={(rule, _, latest) => [
         {
           name: 'id',
           label: 'Name',
           initial: rule?.id,
           required: true,
           validate: (id) =>
-            id.trim() !== rule?.id && policy.order.includes(id.trim()) ? 'Another rule has this name.' : undefined,
+            id.trim() !== rule?.id && latest.order.includes(id.trim()) ? 'Another rule has this name.' : undefined,
         },
         { ...conditionField(rule?.when ?? "plan.risk == 'low'"), required: true },
-        outcomeField(policy, rule),
+        outcomeField(latest, rule),
         {
           name: 'position',
           label: 'Position',
           description: 'A rule overrules those after it, unless they always ask.',
-          initial: String(rule ? rules.indexOf(rule) + 1 : 1),
-          options: Array.from({ length: rules.length + (rule ? 0 : 1) }, (_, index) => String(index + 1)),
+          initial: String(rule ? latest.order.indexOf(rule.id) + 1 : 1),
+          options: Array.from({ length: latest.order.length + (rule ? 0 : 1) }, (_, index) => String(index + 1)),
         },
       ]}
-      toItem={({ id = '', when = '', outcome }, rule) => {
-        const { band = '', mayBeWaived } = listOutcomes(policy, rule).find(({ label }) => label === outcome) ?? {};
+      toItem={({ id = '', when = '', outcome }, rule, latest) => {
+        const { band = '', mayBeWaived } = listOutcomes(latest, rule).find(({ label }) => label === outcome) ?? {};
         return { id, band, when, ...(mayBeWaived && { mayBeWaived }) };
       }}
       place={(others, rule, { position }) => others.toSpliced(Number(position) - 1, 0, rule)}
@@ -106,17 +105,15 @@ const scopes = [
 
 /** Edits the flags of each band, and what applies besides the rules. */
 export function Bands(form: SettingForm<'policy'>): ReactNode {
-  const policy = form.document;
-  const bands = Object.entries(policy.bands);
   const toFlags = (checked: string[]) => Object.fromEntries(flagNames.map((flag) => [flag, checked.includes(flag)]));
   return (
     <FieldSection
       form={form}
       title="Bands"
       description="Each rule selects a band, and the band's flags decide."
-      fields={[
-        ...bands.map(([label, flags], index) => ({
-          name: `flags${index}`,
+      listFields={(policy) => [
+        ...Object.entries(policy.bands).map(([label, flags]) => ({
+          name: `bands.${label}`,
           label,
           initial: flagNames.filter((flag) => flags[flag]).join(),
           multiple: true,
@@ -126,12 +123,17 @@ export function Bands(form: SettingForm<'policy'>): ReactNode {
           name: 'band',
           label: 'If no rule matches',
           initial: policy.defaultBand,
-          choices: bands.map(([value]) => ({ value, label: `${describeVerdict(policy, value)} (${value})` })),
+          choices: Object.keys(policy.bands).map((value) => ({
+            value,
+            label: `${describeVerdict(policy, value)} (${value})`,
+          })),
         },
         { name: 'all', label: 'Require approval', initial: `${policy.resolution_requires_approval}`, choices: scopes },
       ]}
-      toChanges={(values) => ({
-        bands: Object.fromEntries(bands.map(([name], index) => [name, toFlags(splitChoices(values[`flags${index}`]))])),
+      toChanges={(values, { bands }) => ({
+        bands: Object.fromEntries(
+          Object.keys(bands).map((name) => [name, toFlags(splitChoices(values[`bands.${name}`]))]),
+        ),
         defaultBand: values.band,
         resolution_requires_approval: values.all === 'true',
       })}

@@ -4,13 +4,16 @@ import FormField from '@cloudscape-design/components/form-field';
 import Modal from '@cloudscape-design/components/modal';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import Textarea from '@cloudscape-design/components/textarea';
-import { useMutation, useQueryClient } from '@tanstack/react-query';
-import { type ReactNode, useState } from 'react';
+import { useQueryClient } from '@tanstack/react-query';
+import { type ReactNode } from 'react';
 import { type ApprovalDetails, isDecidableInBulk } from '../../src/contracts/api/approvals.ts';
 import { getExpectedStart } from '../../src/shared/remediation/request.ts';
 import { api, toApiError } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
+import { type FormValues } from '../components/form-dialog.tsx';
+import { useDialog } from '../forms/dialog-host.tsx';
+import { useForm } from '../forms/use-form.ts';
 import { DecisionView } from '../plan/decision-view.tsx';
 import { type BulkDecisionResult, summarizeDecisions } from '../view-models/approvals.ts';
 import { toDisplayLine } from '../view-models/text.ts';
@@ -22,17 +25,16 @@ type BulkVerdict = 'approved' | 'rejected';
  * changed plans are skipped and reported, and each plan still needs its required number of approvals.
  */
 export function BulkDecisionButtons({ requests: pending }: { requests: readonly ApprovalDetails[] }): ReactNode {
-  const [dialog, setDialog] = useState<{ verdict: BulkVerdict; requests: readonly ApprovalDetails[] }>();
+  const openDialog = useDialog();
   const requests = pending.filter(isDecidableInBulk);
   const approvable = requests.filter(({ refusals }) => refusals?.approved === undefined);
-  if (requests.length === 0 && dialog === undefined) return null;
+  if (requests.length === 0) return null;
+  const open = (verdict: BulkVerdict, listed: readonly ApprovalDetails[]) =>
+    openDialog((onClose) => <BulkDecisionDialog verdict={verdict} requests={listed} onClose={onClose} />);
   return (
     <SpaceBetween direction="horizontal" size="xs">
-      {approvable.length > 0 && (
-        <Button onClick={() => setDialog({ verdict: 'approved', requests: approvable })}>Approve all</Button>
-      )}
-      <Button onClick={() => setDialog({ verdict: 'rejected', requests })}>Reject all</Button>
-      {dialog !== undefined && <BulkDecisionDialog {...dialog} onClose={() => setDialog(undefined)} />}
+      {approvable.length > 0 && <Button onClick={() => open('approved', approvable)}>Approve all</Button>}
+      <Button onClick={() => open('rejected', requests)}>Reject all</Button>
     </SpaceBetween>
   );
 }
@@ -44,29 +46,23 @@ interface BulkDecisionDialogProps {
 }
 
 function BulkDecisionDialog({ verdict, requests, onClose }: BulkDecisionDialogProps): ReactNode {
-  const [reason, setReason] = useState('');
   const client = useQueryClient();
   const { notify } = useNotifications();
-  const mutation = useMutation({
-    mutationFn: async () => {
-      const results: BulkDecisionResult[] = [];
-      for (const [incident, batch] of Map.groupBy(requests, (request) => request.incident))
-        results.push(...(await submitBatch(incident, batch, verdict, reason.trim())));
-      return results;
-    },
-    onSuccess: (results) => {
-      const { type, header, lines } = summarizeDecisions(results, verdict);
-      notify({ type, header, ...(lines.length > 0 && { content: lines.join(' · ') }) });
-      onClose();
-    },
-    onSettled: () => client.invalidateQueries({ queryKey: queryKeys.approvals }),
-  });
+  async function submit({ reason = '' }: FormValues): Promise<void> {
+    const results: BulkDecisionResult[] = [];
+    for (const [incident, batch] of Map.groupBy(requests, (request) => request.incident))
+      results.push(...(await submitBatch(incident, batch, verdict, reason)));
+    const { type, header, lines } = summarizeDecisions(results, verdict);
+    notify({ type, header, ...(lines.length > 0 && { content: lines.join(' · ') }) });
+    void client.invalidateQueries({ queryKey: queryKeys.approvals });
+  }
+  const form = useForm({ fields: [{ name: 'reason', label: 'Reason' }], submit }, { onClose });
   const verb = verdict === 'approved' ? 'Approve' : 'Reject';
   return (
     <Modal
       visible
       size="large"
-      onDismiss={onClose}
+      onDismiss={form.close}
       closeAriaLabel="Close"
       header={`${verb} these ${requests.length} plans?`}
     >
@@ -84,13 +80,17 @@ function BulkDecisionDialog({ verdict, requests, onClose }: BulkDecisionDialogPr
           ))}
         </ul>
         <FormField label="Reason (optional)" description="Recorded with your name in the audit log of each incident.">
-          <Textarea value={reason} rows={2} onChange={({ detail }) => setReason(detail.value.slice(0, 2000))} />
+          <Textarea
+            value={form.typed.reason ?? ''}
+            rows={2}
+            onChange={({ detail }) => form.edit({ reason: detail.value.slice(0, 2000) })}
+          />
         </FormField>
         <div className="mg-dialog-buttons">
-          <Button variant="link" onClick={onClose} disabled={mutation.isPending}>
+          <Button variant="link" onClick={form.close} disabled={form.isSaving}>
             Cancel
           </Button>
-          <Button variant="primary" loading={mutation.isPending} onClick={() => mutation.mutate()}>
+          <Button variant="primary" loading={form.isSaving} onClick={form.submit}>
             {verb} {requests.length} plans
           </Button>
         </div>

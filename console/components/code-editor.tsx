@@ -4,7 +4,7 @@ import { type Diagnostic, linter, lintGutter } from '@codemirror/lint';
 import type { Text } from '@codemirror/state';
 import { EditorView, highlightSpecialChars, keymap, lineNumbers } from '@codemirror/view';
 import { tags } from '@lezer/highlight';
-import { type ReactNode, useEffect, useRef } from 'react';
+import { type ReactNode, useEffect, useEffectEvent, useRef, useState } from 'react';
 import type { RunbookProblem } from '../../src/contracts/runbooks/definition.ts';
 
 /** The colors are defined for `.mg-code-editor` in console.css. */
@@ -40,10 +40,10 @@ const baseExtensions = [
 /** A problem at a line and column, both counted from 1. */
 export type EditorProblem = Pick<RunbookProblem, 'line' | 'column' | 'severity' | 'message'>;
 
-/** Changing any of these discards the edits, so they must be stable. */
 interface CodeEditorProps {
   label: string;
   language(): LanguageSupport;
+  /** Only the first value counts. Change the editor's `key` to replace its text. */
   initial: string;
   onChange(source: string): void;
   /** Called when the user pauses. */
@@ -51,7 +51,10 @@ interface CodeEditorProps {
 }
 
 /** An editor that marks problems. In a shadow root, CodeMirror needs no inline styles, which the CSP forbids. */
-export function CodeEditor({ label, language, initial, onChange, validate }: CodeEditorProps): ReactNode {
+export function CodeEditor({ label, language, ...props }: CodeEditorProps): ReactNode {
+  const [initial] = useState(props.initial);
+  const onChange = useEffectEvent(props.onChange);
+  const validate = useEffectEvent(props.validate);
   const host = useRef<HTMLDivElement>(null);
   useEffect(() => {
     if (host.current === null) return;
@@ -74,7 +77,7 @@ export function CodeEditor({ label, language, initial, onChange, validate }: Cod
       ],
     });
     return () => view.destroy();
-  }, [label, language, initial, onChange, validate]);
+  }, [label, language, initial]);
   // Outside the shadow root, typing would look like keyboard shortcuts.
   return <div ref={host} className="mg-code-editor" role="none" onKeyDown={(event) => event.stopPropagation()} />;
 }

@@ -1,3 +1,4 @@
+import Alert from '@cloudscape-design/components/alert';
 import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
 import Checkbox from '@cloudscape-design/components/checkbox';
@@ -8,11 +9,14 @@ import RadioGroup from '@cloudscape-design/components/radio-group';
 import Select from '@cloudscape-design/components/select';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import Textarea from '@cloudscape-design/components/textarea';
-import { useMutation } from '@tanstack/react-query';
-import { type ComponentType, type ReactNode, useState } from 'react';
+import { useQuery } from '@tanstack/react-query';
+import { type ComponentType, type ReactNode, useId } from 'react';
 import type { OptionalFeature } from '../../src/contracts/config/features.ts';
 import { useIsShown } from '../app/features.ts';
-import { ErrorAlert } from './section.tsx';
+import { FormProblem } from '../forms/form-problem.tsx';
+import type { Versions } from '../forms/merge.ts';
+import { type FormDefinition, loadUnlessRemoved, useForm } from '../forms/use-form.ts';
+import { LoadError, LoadingSkeleton } from './section.tsx';
 import { InlineText } from './untrusted-text.tsx';
 
 /** A radio button or checkbox. */
@@ -50,88 +54,113 @@ export interface Field {
   control?: ComponentType<ControlProps>;
   /** Returns an error message for an invalid value. */
   validate?(value: string): string | undefined;
+  /** Where the value is in the request, such as `owner.id`, if not under `name`. The server's errors name this path. */
+  path?: string;
+  /** Combines the input with another user's change. By default, checkboxes and lines are merged. */
+  merge?(versions: Versions<string>): string;
 }
 
 /** The values of a form by field name. Blank fields are omitted. */
 export type FormValues = Partial<Record<string, string>>;
 
-interface FormDialogProps {
-  /** The heading and the label of the submit button. */
-  title: string;
-  /** A function lets the fields depend on what has been entered. */
-  fields: readonly Field[] | ((edits: FormValues) => readonly Field[]);
+/** A form with what its dialog shows besides the fields. */
+export interface DialogForm extends FormDefinition {
   children?: ReactNode;
   /** Shows the effect of valid input below the fields. */
   preview?: ((values: FormValues) => ReactNode) | undefined;
+}
+
+interface DialogProps {
+  /** The heading and, by default, the label of the submit button. */
+  title: string;
+  submitLabel?: string;
   /** Disables the submit button, for input among the children. */
   disabled?: boolean;
-  submit(values: FormValues): Promise<unknown>;
   onClose(): void;
 }
 
-/** A modal form. If the request fails, it stays open and shows the error. */
-export function FormDialog(props: FormDialogProps): ReactNode {
-  const { title, fields: source, children, preview, disabled, submit, onClose } = props;
-  const [edits, setEdits] = useState<FormValues>({});
-  const fields = typeof source === 'function' ? source(edits) : source;
+type LoadForm = () => Promise<DialogForm | undefined>;
+
+/** A modal form, to be opened with `useDialog`. If the request fails, it stays open and shows why. */
+export function FormDialog(props: DialogProps & DialogForm & { reload?: LoadForm }): ReactNode {
+  const { title, submitLabel = title, disabled } = props;
+  const form = useForm<DialogForm>(props, props);
+  const { children, preview } = form.definition;
   const isShown = useIsShown();
-  const getValue = ({ name, initial }: Field) => edits[name] ?? initial ?? '';
-  const filled = fields.filter((field) => getValue(field).trim() !== '');
-  const values = Object.fromEntries(filled.map((field) => [field.name, getValue(field).trim()]));
-  const mutation = useMutation({ mutationFn: () => submit(values), onSuccess: onClose });
-  const isInvalid = fields.some((field) =>
-    filled.includes(field) ? field.validate?.(getValue(field)) : field.required,
-  );
   return (
     <Modal
       visible
-      onDismiss={onClose}
+      onDismiss={form.close}
       closeAriaLabel="Close"
       header={title}
-      size={fields.some(({ control }) => control) ? 'large' : 'medium'}
+      size={form.fields.some(({ control }) => control) ? 'large' : 'medium'}
       footer={
         <Box float="right">
           <SpaceBetween direction="horizontal" size="xs">
-            <Button variant="link" onClick={onClose}>
+            <Button variant="link" onClick={form.close}>
               Cancel
             </Button>
             <Button
               variant="primary"
-              disabled={disabled || isInvalid}
-              loading={mutation.isPending}
-              onClick={() => mutation.mutate()}
+              disabled={disabled || form.isInvalid}
+              loading={form.isSaving}
+              onClick={form.submit}
             >
-              {title}
+              {submitLabel}
             </Button>
           </SpaceBetween>
         </Box>
       }
     >
-      <SpaceBetween size="m">
-        {children}
-        {fields
-          .filter(({ feature }) => isShown(feature))
-          .map((field) => (
-            <FormField
-              key={field.name}
-              label={field.label}
-              description={field.description}
-              stretch={field.control !== undefined}
-              constraintText={field.required && !field.choices && 'Required'}
-              errorText={filled.includes(field) && field.validate?.(getValue(field))}
-            >
-              <Control
-                field={field}
-                value={getValue(field)}
-                onChange={(value) => setEdits({ ...edits, [field.name]: value })}
-              />
-              {field.below}
-            </FormField>
-          ))}
-        {!isInvalid && preview?.(values)}
-        {mutation.error && <ErrorAlert header="The request failed" error={mutation.error} />}
-      </SpaceBetween>
+      <div className="mg-stack">
+        <SpaceBetween size="m">
+          {children}
+          {form.fields
+            .filter(({ feature }) => isShown(feature))
+            .map((field) => (
+              <FormField
+                key={field.name}
+                label={field.label}
+                description={field.description}
+                stretch={field.control !== undefined}
+                constraintText={field.required && !field.choices && 'Required'}
+                errorText={form.getError(field)}
+              >
+                <Control
+                  field={field}
+                  value={form.typed[field.name] ?? ''}
+                  onChange={(value) => form.edit({ [field.name]: value })}
+                />
+                {field.below}
+              </FormField>
+            ))}
+          {!form.isInvalid && preview?.(form.values)}
+        </SpaceBetween>
+        <FormProblem form={form} />
+      </div>
     </Modal>
+  );
+}
+
+/**
+ * A modal form for a stored record. `load` reads the record and returns the form for that version, whose `submit` must
+ * send the version. It is called when the dialog opens and after a conflict.
+ */
+export function EditDialog({ load, ...props }: DialogProps & { load: LoadForm }): ReactNode {
+  const { data, error, refetch } = useQuery({
+    queryKey: ['edit', useId()],
+    queryFn: async () => (await loadUnlessRemoved(load)) ?? null,
+    gcTime: 0,
+    staleTime: 'static',
+    structuralSharing: false,
+  });
+  if (data) return <FormDialog {...props} {...data} reload={load} />;
+  return (
+    <FormDialog {...props} disabled fields={[]} submit={load}>
+      {data === null && <Alert type="error" header="This was removed in the meantime" />}
+      {error && <LoadError label="The current version" error={error} retry={() => void refetch()} />}
+      {data === undefined && !error && <LoadingSkeleton label="the current version" />}
+    </FormDialog>
   );
 }
 
@@ -143,7 +172,7 @@ export const splitList = (text: string | undefined): string[] | undefined => tex
 
 /** Returns a function that renders a confirmation, which can ask for further values. */
 export const confirm =
-  (title: string, text: string, submit: FormDialogProps['submit'], fields: readonly Field[] = []) =>
+  (title: string, text: string, submit: FormDefinition['submit'], fields: readonly Field[] = []) =>
   (onClose: () => void) => (
     <FormDialog title={title} fields={fields} submit={submit} onClose={onClose}>
       <InlineText text={text} maxLength={1000} />

@@ -2,6 +2,7 @@ import Button from '@cloudscape-design/components/button';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
+import { useDialog } from '../forms/dialog-host.tsx';
 import { toDisplayLine } from '../view-models/text.ts';
 import { CollapsibleFrame, Rows, type RowsProps, TableFrame, type TableHeading } from './data-table.tsx';
 import { ErrorAlert, QueryContent, type QueryState } from './section.tsx';
@@ -35,21 +36,26 @@ interface Props<T> extends Omit<RowsProps<T>, 'items'>, Omit<TableHeading, 'acti
 /** Lists what a user has set up, with dialogs to change it and a connection test. It reloads after each. */
 export function ResourceTable<T>(props: Props<T>): ReactNode {
   const { query, getName, create = {}, edit, test: runTest, columns } = props;
-  const [opened, open] = useState<{ label: string; item?: T }>();
+  const openDialog = useDialog();
+  const [isDialogOpen, setDialogOpen] = useState(false);
   const test = useMutation({
     mutationFn: async (name: string) => (runTest ? runTest(name) : []),
     onSettled: () => void query.refetch(),
   });
-  const listLabels = (dialogs: Dialogs = {}) => Object.keys(dialogs).filter((label) => dialogs[label]);
-  const show = (label: string, item?: T) => {
+  const listOffered = (dialogs: Dialogs = {}) =>
+    Object.entries(dialogs).flatMap(([label, dialog]) => (dialog ? { label, show: () => show(dialog) } : []));
+  function show(dialog: Dialog): void {
     // The result of a test says nothing about a changed item.
     test.reset();
-    open({ label, ...(item !== undefined && { item }) });
-  };
-  const close = () => {
-    open(undefined);
-    void query.refetch();
-  };
+    setDialogOpen(true);
+    openDialog((onClose) =>
+      dialog(() => {
+        onClose();
+        setDialogOpen(false);
+        void query.refetch();
+      }, test.mutate),
+    );
+  }
   const isTested = (item: T) => test.variables === getName(item);
   const renderActions = (item: T) => {
     const renderButton = (label: string, onClick: () => void, loading = false) => (
@@ -67,7 +73,7 @@ export function ResourceTable<T>(props: Props<T>): ReactNode {
     return (
       <div className="mg-row-actions">
         {runTest && renderButton('Test', () => test.mutate(getName(item)), test.isPending && isTested(item))}
-        {listLabels(edit?.(item)).map((label) => renderButton(label, () => show(label, item)))}
+        {listOffered(edit?.(item)).map(({ label, show }) => renderButton(label, show))}
       </div>
     );
   };
@@ -83,18 +89,17 @@ export function ResourceTable<T>(props: Props<T>): ReactNode {
       {test.error && <ErrorAlert header="The test could not run" error={test.error} />}
     </div>
   );
-  const hasActions = runTest || query.data?.some((item) => listLabels(edit?.(item)).length > 0);
-  const dialog = opened && (opened.item === undefined ? create : edit?.(opened.item))?.[opened.label];
+  const hasActions = runTest || query.data?.some((item) => listOffered(edit?.(item)).length > 0);
   const Frame = props.isOptional ? CollapsibleFrame : TableFrame;
   return (
     <Frame
       {...props}
       count={query.data?.length}
-      notice={!opened && props.notice}
+      notice={!isDialogOpen && props.notice}
       actions={
         query.data &&
-        listLabels(create).map((label) => (
-          <Button key={label} variant={props.variant === 'h1' ? 'primary' : 'normal'} onClick={() => show(label)}>
+        listOffered(create).map(({ label, show }) => (
+          <Button key={label} variant={props.variant === 'h1' ? 'primary' : 'normal'} onClick={show}>
             {label}
           </Button>
         ))
@@ -112,7 +117,6 @@ export function ResourceTable<T>(props: Props<T>): ReactNode {
         )}
       </QueryContent>
       {props.children}
-      {dialog ? dialog(close, test.mutate) : null}
     </Frame>
   );
 }

@@ -6,7 +6,7 @@ import Header from '@cloudscape-design/components/header';
 import Skeleton from '@cloudscape-design/components/skeleton';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { type ReactNode, useState } from 'react';
-import { toApiError } from '../api/client.ts';
+import { describeError } from '../api/client.ts';
 import { ErrorBoundary } from './error-boundary.tsx';
 import { Message } from './untrusted-text.tsx';
 
@@ -111,12 +111,12 @@ interface ErrorAlertProps {
   retry?: (() => void) | undefined;
 }
 
-/** Shows an error's message and hint, with an optional retry button. */
+/** Shows an error's message and hint, with an optional retry button. A conflict is headed by its message. */
 export function ErrorAlert({ header, error, type = 'error', retry }: ErrorAlertProps): ReactNode {
-  const { message, hint } = toApiError(error);
+  const { text, ...heading } = describeError(header, error);
   return (
-    <Alert type={type} header={header} action={retry && <Button onClick={retry}>Try again</Button>}>
-      <Message text={`${message}. ${hint}`} maxLength={1000} />
+    <Alert type={type} {...heading} action={retry && <Button onClick={retry}>Try again</Button>}>
+      <Message text={text} maxLength={1000} />
     </Alert>
   );
 }

@@ -8,28 +8,19 @@ import type { RunbookDefinition } from '../../src/contracts/runbooks/definition.
 import type { RequestBody } from '../../src/shared/api/client.ts';
 import { api } from '../api/client.ts';
 import { useRunbooks } from '../api/runbooks.ts';
-import { type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
+import { EditDialog, type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
 import { ErrorAlert } from '../components/section.tsx';
+import { useDialog } from '../forms/dialog-host.tsx';
 
 /** Asks for the parameters of a runbook's active version and starts it. */
 export function RunRunbookButton({ name }: { name: string }): ReactNode {
-  const active = useMutation({ mutationFn: () => fetchActiveDefinition(name) });
-  return (
-    <>
-      <Button loading={active.isPending} onClick={() => active.mutate()}>
-        Run
-      </Button>
-      {active.error && <ErrorAlert header="Could not load the runbook" error={active.error} />}
-      {active.data && (
-        <FormDialog
-          title="Run runbook"
-          fields={listFields(active.data)}
-          submit={(values) => start(name, values)}
-          onClose={active.reset}
-        />
-      )}
-    </>
-  );
+  const openDialog = useDialog();
+  const load = async () => ({
+    fields: listFields(await fetchActiveDefinition(name)),
+    submit: (values: FormValues) => start(name, values),
+  });
+  const dialog = (onClose: () => void) => <EditDialog title="Run runbook" load={load} onClose={onClose} />;
+  return <Button onClick={() => openDialog(dialog)}>Run</Button>;
 }
 
 /** Asks which active runbook to run for an incident, and for its parameters. */
@@ -76,10 +67,11 @@ const listFields = ({ parameters, steps }: RunbookDefinition): Field[] => [
   })),
   {
     name: '_incident',
+    path: 'incident',
     label: 'Incident ID',
     description: 'Takes values from its alert and withdraws its pending plans.',
   },
-  ...(steps.some(({ uses }) => uses !== undefined) ? [{ name: '_cluster', label: 'Cluster' }] : []),
+  ...(steps.some(({ uses }) => uses !== undefined) ? [{ name: '_cluster', path: 'cluster', label: 'Cluster' }] : []),
 ];
 
 async function start(

@@ -1,6 +1,6 @@
 import Button from '@cloudscape-design/components/button';
 import { useQueryClient } from '@tanstack/react-query';
-import { type ReactNode, useState } from 'react';
+import { type ReactNode } from 'react';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import type { Control } from '../../src/contracts/incidents/control.ts';
 import { controlLabels } from '../../src/views/incidents/control.ts';
@@ -8,6 +8,7 @@ import { api } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { FormDialog, type FormValues } from '../components/form-dialog.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
+import { useDialog } from '../forms/dialog-host.tsx';
 
 const hints: Partial<Record<Control['type'], string>> = {
   roll_back:
@@ -20,7 +21,7 @@ const hints: Partial<Record<Control['type'], string>> = {
 export function Controls({ details }: { details: IncidentDetails }): ReactNode {
   const { incident, overview, proposals, controls = [] } = details;
   const client = useQueryClient();
-  const [selected, setSelected] = useState<Control>();
+  const openDialog = useDialog();
   const isBusy = incident.status === 'open' || incident.status === 'running';
   const shown = controls.filter(({ type }) =>
     type === 'undo' ? !isBusy : type !== 'plan' && overview.state !== 'investigating',
@@ -32,6 +33,20 @@ export function Controls({ details }: { details: IncidentDetails }): ReactNode {
     const changed = [queryKeys.incident(incident.id), queryKeys.log(incident.id), queryKeys.approvals];
     await Promise.all(changed.map((queryKey) => client.invalidateQueries({ queryKey })));
   };
+  const open = (control: Control) =>
+    openDialog((onClose) => (
+      <FormDialog
+        title={controlLabels[control.type]}
+        fields={[{ name: 'reason', label: 'Reason' }]}
+        submit={(values) => submit(control, values)}
+        onClose={onClose}
+      >
+        <strong>
+          <InlineText text={control.title} maxLength={200} />
+        </strong>
+        <span>{hints[control.type]}</span>
+      </FormDialog>
+    ));
   return (
     <>
       {[...new Map(shown.map(({ id, title }) => [id, title]))].map(([id, title]) => (
@@ -41,25 +56,12 @@ export function Controls({ details }: { details: IncidentDetails }): ReactNode {
           {shown
             .filter((control) => control.id === id)
             .map((control) => (
-              <Button key={control.type} onClick={() => setSelected(control)}>
+              <Button key={control.type} onClick={() => open(control)}>
                 {controlLabels[control.type]}
               </Button>
             ))}
         </div>
       ))}
-      {selected && (
-        <FormDialog
-          title={controlLabels[selected.type]}
-          fields={[{ name: 'reason', label: 'Reason' }]}
-          submit={(values) => submit(selected, values)}
-          onClose={() => setSelected(undefined)}
-        >
-          <strong>
-            <InlineText text={selected.title} maxLength={200} />
-          </strong>
-          <span>{hints[selected.type]}</span>
-        </FormDialog>
-      )}
     </>
   );
 }

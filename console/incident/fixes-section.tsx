@@ -1,7 +1,7 @@
 import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
 import { useQueryClient } from '@tanstack/react-query';
-import { type ReactNode, useState } from 'react';
+import { type ReactNode } from 'react';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { isSettled } from '../../src/contracts/incidents/lifecycle.ts';
 import type { Solution } from '../../src/contracts/knowledge/graph.ts';
@@ -20,6 +20,7 @@ import { RouterLink } from '../components/router-link.tsx';
 import { LazyDetails, Section } from '../components/section.tsx';
 import { useNowInstant } from '../components/time.tsx';
 import { Message } from '../components/untrusted-text.tsx';
+import { useDialog } from '../forms/dialog-host.tsx';
 import { PassageList } from '../knowledge/citations.tsx';
 import { DecisionView } from '../plan/decision-view.tsx';
 import { PlanDetails } from '../plan/plan-view.tsx';
@@ -38,7 +39,7 @@ export function FixesSection({ details }: { details: IncidentDetails }): ReactNo
   const page = findPage(details);
   const canPlan = canApprove(useCurrentUser());
   const client = useQueryClient();
-  const [selected, setSelected] = useState<Fix>();
+  const openDialog = useDialog();
   const plan = async ({ id, replaces }: NonNullable<Fix['offer']>, { reason }: FormValues) => {
     if (replaces) {
       const body = { action: id, planHash: replaces.planHash };
@@ -46,7 +47,19 @@ export function FixesSection({ details }: { details: IncidentDetails }): ReactNo
     } else await api.call('request-plan', { params: { incident: incident.id }, body: { type: 'plan', id, reason } });
     await client.invalidateQueries();
   };
-  const offer = selected?.offer;
+  const open = ({ offer, title }: Fix) =>
+    offer &&
+    openDialog((onClose) => (
+      <FormDialog
+        title={controlLabels.plan}
+        fields={offer.replaces ? [] : [{ name: 'reason', label: 'Reason' }]}
+        submit={(values) => plan(offer, values)}
+        onClose={onClose}
+      >
+        <strong>{toDisplayLine(title)}</strong>
+        <span>The new plan waits for a user, and replaces the pending one, if there is one.</span>
+      </FormDialog>
+    ));
   return (
     <Section title={pending.size > 0 ? 'Other fixes' : 'Fixes'}>
       <ul className="mg-fixes" aria-label="Fixes">
@@ -55,7 +68,7 @@ export function FixesSection({ details }: { details: IncidentDetails }): ReactNo
           <li key={fix.proposal?.id ?? fix.title}>
             <FixItem fix={fix} details={details} />
             {canPlan && fix.offer && (
-              <Button ariaLabel={`${controlLabels.plan}: ${toDisplayLine(fix.title)}`} onClick={() => setSelected(fix)}>
+              <Button ariaLabel={`${controlLabels.plan}: ${toDisplayLine(fix.title)}`} onClick={() => open(fix)}>
                 {controlLabels.plan}
               </Button>
             )}
@@ -77,17 +90,6 @@ export function FixesSection({ details }: { details: IncidentDetails }): ReactNo
         <LazyDetails title="Plan again from new evidence">
           {() => <GeneratePlanButton incident={incident} />}
         </LazyDetails>
-      )}
-      {offer && (
-        <FormDialog
-          title={controlLabels.plan}
-          fields={offer.replaces ? [] : [{ name: 'reason', label: 'Reason' }]}
-          submit={(values) => plan(offer, values)}
-          onClose={() => setSelected(undefined)}
-        >
-          <strong>{toDisplayLine(selected.title)}</strong>
-          <span>The new plan waits for a user, and replaces the pending one, if there is one.</span>
-        </FormDialog>
       )}
     </Section>
   );

@@ -1,15 +1,13 @@
 import Button from '@cloudscape-design/components/button';
 import ButtonDropdown from '@cloudscape-design/components/button-dropdown';
 import FormField from '@cloudscape-design/components/form-field';
-import Modal from '@cloudscape-design/components/modal';
 import Multiselect, { type MultiselectProps } from '@cloudscape-design/components/multiselect';
 import SpaceBetween from '@cloudscape-design/components/space-between';
-import { useMutation, useQueryClient } from '@tanstack/react-query';
-import { type ReactNode, Suspense, useState } from 'react';
+import { useQueryClient } from '@tanstack/react-query';
+import { type ReactNode, useState } from 'react';
 import { navigate } from 'wouter/use-browser-location';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import type { IncidentCommand } from '../../src/contracts/api/lifecycle.ts';
-import type { Triage } from '../../src/contracts/incidents/incident.ts';
 import { hasEnded } from '../../src/contracts/incidents/lifecycle.ts';
 import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
 import { toSentence } from '../../src/text/text.ts';
@@ -22,6 +20,8 @@ import { isOwner, useCurrentUser } from '../app/session.ts';
 import { type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
 import { useNowInstant } from '../components/time.tsx';
 import { RunForIncidentDialog } from '../executions/run-button.tsx';
+import { useDialog } from '../forms/dialog-host.tsx';
+import { useSubmit } from '../forms/use-submit.ts';
 import { FixReportDialog } from '../plan/fix-report-dialog.tsx';
 import { TriageForm } from '../review/forms.ts';
 import { SilenceDialog } from '../silences/silence-dialog.tsx';
@@ -73,10 +73,12 @@ function useIncidentRequest(id: string) {
 /** The buttons and dialogs for managing an incident. */
 export function IncidentActions({ details }: { details: IncidentDetails }): ReactNode {
   const { incident } = details;
-  const [action, setAction] = useState<Action>();
+  const openDialog = useDialog();
+  const open = (action: Action) =>
+    openDialog((onClose) => <ActionDialog action={action} details={details} onClose={onClose} />);
   const { notifyError } = useNotifications();
   const me = useCurrentUser();
-  const acknowledge = useMutation({
+  const acknowledge = useSubmit({
     mutationFn: useIncidentRequest(incident.id),
     onError: (error) => notifyError('Failed to acknowledge the incident', error),
   });
@@ -106,22 +108,19 @@ export function IncidentActions({ details }: { details: IncidentDetails }): Reac
   ];
   if (incident.erasedAt !== undefined) return null;
   return (
-    <>
-      <SpaceBetween direction="horizontal" size="xs">
-        {!isEnded && !incident.acknowledged && (
-          <Button loading={acknowledge.isPending} onClick={() => acknowledge.mutate({ command: 'acknowledge' })}>
-            Acknowledge
-          </Button>
-        )}
-        {getStatusName(incident) === 'escalated' && obstacle === undefined && (
-          <Button onClick={() => setAction('fix')}>{fixReportLabel}</Button>
-        )}
-        <ButtonDropdown items={items} onItemClick={({ detail }) => setAction(detail.id as Action)}>
-          Actions
-        </ButtonDropdown>
-      </SpaceBetween>
-      {action && <ActionDialog action={action} details={details} onClose={() => setAction(undefined)} />}
-    </>
+    <SpaceBetween direction="horizontal" size="xs">
+      {!isEnded && !incident.acknowledged && (
+        <Button loading={acknowledge.isPending} onClick={() => acknowledge.mutate({ command: 'acknowledge' })}>
+          Acknowledge
+        </Button>
+      )}
+      {getStatusName(incident) === 'escalated' && obstacle === undefined && (
+        <Button onClick={() => open('fix')}>{fixReportLabel}</Button>
+      )}
+      <ButtonDropdown items={items} onItemClick={({ detail }) => open(detail.id as Action)}>
+        Actions
+      </ButtonDropdown>
+    </SpaceBetween>
   );
 }
 
@@ -134,7 +133,8 @@ function ActionDialog({ action, ...props }: DialogProps & { action: Action }): R
   const { id, triage } = props.details.incident;
   const send = useIncidentRequest(id);
   if (action === 'fix') return <FixReportDialog incident={id} onClose={props.onClose} />;
-  if (action === 'triage') return triage && <TriageDialog triage={triage} {...props} />;
+  if (action === 'triage')
+    return triage && <TriageForm incident={props.details.incident} triage={triage} onClose={props.onClose} />;
   if (action === 'merge') return <MergeDialog incident={props.details.incident} send={send} onClose={props.onClose} />;
   if (action === 'runbook') return <RunForIncidentDialog incident={id} onClose={props.onClose} />;
   if (action === 'split') return <SplitDialog {...props} />;
@@ -193,15 +193,5 @@ function SplitDialog({ details, onClose }: DialogProps): ReactNode {
         />
       </FormField>
     </FormDialog>
-  );
-}
-
-function TriageDialog({ details, triage, onClose }: DialogProps & { triage: Triage }): ReactNode {
-  return (
-    <Modal visible size="large" header="Review triage" closeAriaLabel="Close" onDismiss={onClose}>
-      <Suspense fallback={null}>
-        <TriageForm incident={details.incident} triage={triage} onClose={onClose} />
-      </Suspense>
-    </Modal>
   );
 }

@@ -1,13 +1,14 @@
 import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
 import SpaceBetween from '@cloudscape-design/components/space-between';
-import { type ReactNode, useState } from 'react';
+import { type ReactNode } from 'react';
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import { useRowCommand } from '../api/bulk-commands.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { useCurrentUser } from '../app/session.ts';
 import { BulkDecisionButtons } from '../approvals/bulk-decision.tsx';
 import { FormDialog } from '../components/form-dialog.tsx';
+import { useDialog } from '../forms/dialog-host.tsx';
 
 interface BulkActionsProps {
   incidents: readonly string[];
@@ -19,7 +20,7 @@ interface BulkActionsProps {
 export function BulkActions({ incidents, approvalRequests, onDone }: BulkActionsProps): ReactNode {
   const me = useCurrentUser();
   const { notifyError } = useNotifications();
-  const [isClosing, setClosing] = useState(false);
+  const openDialog = useDialog();
   const send = useRowCommand((error, { id, body }) => notifyError(`Failed to ${body.command} incident ${id}`, error));
   const acknowledge = () => {
     for (const id of incidents)
@@ -35,24 +36,24 @@ export function BulkActions({ incidents, approvalRequests, onDone }: BulkActions
       send({ id, body: { command: 'close', reason }, predict: (row) => ({ ...row, status: 'closed' }) });
     onDone();
   };
+  const dialog = (onClose: () => void) => (
+    <FormDialog
+      title="Close selected incidents"
+      fields={[{ name: 'reason', label: 'Reason' }]}
+      submit={({ reason }) => close(reason)}
+      onClose={onClose}
+    >
+      <span>Their pending plans are withdrawn.</span>
+    </FormDialog>
+  );
   return (
     <Box padding={{ horizontal: 'l' }}>
       <SpaceBetween direction="horizontal" size="xs" alignItems="center">
         <Box variant="strong">{incidents.length} selected</Box>
         <Button onClick={acknowledge}>Acknowledge</Button>
-        <Button onClick={() => setClosing(true)}>Close</Button>
+        <Button onClick={() => openDialog(dialog)}>Close</Button>
         <BulkDecisionButtons requests={approvalRequests.filter(({ incident }) => incidents.includes(incident))} />
       </SpaceBetween>
-      {isClosing && (
-        <FormDialog
-          title="Close selected incidents"
-          fields={[{ name: 'reason', label: 'Reason' }]}
-          submit={({ reason }) => close(reason)}
-          onClose={() => setClosing(false)}
-        >
-          <span>Their pending plans are withdrawn.</span>
-        </FormDialog>
-      )}
     </Box>
   );
 }

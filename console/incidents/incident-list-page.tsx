@@ -20,6 +20,7 @@ import { useShortcuts } from '../app/use-shortcuts.ts';
 import { ErrorBoundary } from '../components/error-boundary.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { EmptyState, LoadError, LoadingSkeleton } from '../components/section.tsx';
+import { useDialog } from '../forms/dialog-host.tsx';
 import { isFiltering, parseFilter, parseSortOrder, selectRows, toSearchParams } from '../view-models/incident-rows.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 import { IncidentFilter } from './incident-filter.tsx';
@@ -167,13 +168,10 @@ const CreateIncidentDialog = lazy(() =>
 );
 
 function CreateIncidentButton(): ReactNode {
-  const [isOpen, setOpen] = useState(false);
+  const openDialog = useDialog();
   if (!canApprove(useCurrentUser())) return null;
   return (
-    <>
-      <Button onClick={() => setOpen(true)}>Create incident</Button>
-      <Suspense>{isOpen && <CreateIncidentDialog onClose={() => setOpen(false)} />}</Suspense>
-    </>
+    <Button onClick={() => openDialog((onClose) => <CreateIncidentDialog onClose={onClose} />)}>Create incident</Button>
   );
 }
 

@@ -10,6 +10,7 @@ import { RouterLink } from '../components/router-link.tsx';
 import type { NewSecret } from '../components/secret-alert.tsx';
 import { pluralize } from '../view-models/format.ts';
 import type { Context, Form, Integration, Item, Status } from './integration.ts';
+import { loadForm } from './integration.ts';
 import { TestAlertDialog } from './test-alert.tsx';
 
 const linkDeadLetters = (text: string) => (
@@ -39,7 +40,10 @@ export const alertSourceIntegration: Integration = {
         details: [alertSources[source].title, path, cluster && `Cluster ${cluster}`],
         status: status ? ['stopped', 'Disabled'] : describeDeadLetters(unread),
         isBuiltIn: id === source && unread === 0,
-        edit: buildForm(context, clusterIds, webhook),
+        edit: () =>
+          loadForm(api.callWithEtag('get-webhook', { params: { webhook: id } }), (current) =>
+            buildForm(context, clusterIds, current),
+          ),
         remove: {
           warning: `The secret of ${id} is deleted. Its incidents are kept.`,
           submit: () => api.call('remove-webhook', { params: { webhook: id } }),
@@ -84,11 +88,12 @@ function buildForm({ showSecret }: Context, clusters: string[], current?: Webhoo
         multiline: true,
       },
     ],
-    async save({ name, type, ...values }) {
+    async save({ name, type, ...values }, precondition) {
       if (current)
         return api.call('update-webhook', {
           params: { webhook: name },
           body: { ...values, clusters: current.clusters },
+          ...precondition,
         });
       const body = { ...values, id: name, source: AlertSource.parse(type), auth: getAuth(type) };
       return showSecret(toSecret(await api.call('add-webhook', { body })));

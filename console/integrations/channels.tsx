@@ -9,7 +9,7 @@ import {
   channelCredentialPrefix,
   getCredentialType,
 } from '../../src/contracts/channels/channel.ts';
-import { formatIssues } from '../../src/contracts/common/errors.ts';
+import { toInputError } from '../../src/contracts/common/errors.ts';
 import { formatDestination, formatRouting } from '../../src/views/channels/channel.ts';
 import { buildSlackManifest } from '../../src/views/channels/slack.ts';
 import { projectsField } from '../access/projects-field.ts';
@@ -18,7 +18,8 @@ import { canApprove, isOwner } from '../app/session.ts';
 import { confirm, type Field, splitList } from '../components/form-dialog.tsx';
 import { Time } from '../components/time.tsx';
 import { pluralize } from '../view-models/format.ts';
-import type { Context, Form, Integration, ItemValues, Status } from './integration.ts';
+import type { Context, Form, Integration, ItemValues, Precondition, Status } from './integration.ts';
+import { loadForm } from './integration.ts';
 
 export const channelIntegration: Integration = {
   title: 'Channels',
@@ -37,7 +38,10 @@ export const channelIntegration: Integration = {
         health.dropped && `${health.dropped.total} undelivered`,
       ],
       status: describeHealth(health),
-      edit: buildForm(context, spec),
+      edit: () =>
+        loadForm(api.callWithEtag('get-channel', { params: { channel: name } }), (current) =>
+          buildForm(context, current.spec),
+        ),
       remove: {
         warning: `Nothing more is sent to ${name}. The credential ${spec.credential} is kept.`,
         submit: () => api.call('delete-channel', { params: { channel: name } }),
@@ -155,7 +159,7 @@ const buildForm = (context: Context, saved?: ChannelSpec): Form => ({
   save,
 });
 
-async function save(values: ItemValues): Promise<void> {
+async function save(values: ItemValues, precondition: Precondition): Promise<void> {
   const { name, token, botToken, appToken, signingSecret, projects, events, ...fields } = values;
   const { data: spec, error } = ChannelSpec.safeParse({
     ...fields,
@@ -163,15 +167,20 @@ async function save(values: ItemValues): Promise<void> {
     projects: splitList(projects),
     events: splitList(events) ?? [],
   });
-  if (error) throw new Error(formatIssues(error));
-  if (token || botToken || appToken || signingSecret) {
-    const body = {
-      type: getCredentialType(spec.type),
-      value: token ?? JSON.stringify({ botToken, appToken, signingSecret }),
-    };
-    await api.call('put-credential', { params: { credential: spec.credential }, body });
-  }
-  await api.call('put-channel', { params: { channel: name }, body: spec });
+  if (error) throw toInputError(error, 'Nothing was saved.');
+  const saveChannel = () => api.call('put-channel', { params: { channel: name }, body: spec, ...precondition });
+  if (!(token || botToken || appToken || signingSecret)) return void (await saveChannel());
+  const params = { credential: spec.credential };
+  const body = {
+    type: getCredentialType(spec.type),
+    value: token ?? JSON.stringify({ botToken, appToken, signingSecret }),
+  };
+  // A channel needs its credential first. But an existing secret is replaced last, so that a refused edit leaves it alone.
+  const { items } = await api.call('list-credentials');
+  const isNew = !items.some((item) => item.name === spec.credential && !item.deleting);
+  if (isNew) await api.call('put-credential', { params, body });
+  await saveChannel();
+  if (!isNew) await api.call('put-credential', { params, body });
 }
 
 const linkDialog = confirm(

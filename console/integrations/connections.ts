@@ -18,6 +18,7 @@ import { api } from '../api/client.ts';
 import { canApprove, isOwner } from '../app/session.ts';
 import { type Field, splitList } from '../components/form-dialog.tsx';
 import type { Form, Integration } from './integration.ts';
+import { loadForm } from './integration.ts';
 
 const warn = (name: string) => `Runbooks will no longer be able to use ${name}.`;
 
@@ -37,7 +38,10 @@ export const connectionIntegration: Integration = {
           allowsModelSql(spec) ? modelSqlAccess : undefined,
           spec.credential,
         ],
-        edit: buildConnectionForm(credentials, spec),
+        edit: () =>
+          loadForm(api.callWithEtag('get-connection', { params: { connection: name } }), (current) =>
+            buildConnectionForm(credentials, current.spec),
+          ),
         remove: { warning: warn(name), submit: () => api.call('delete-connection', { params: { connection: name } }) },
       })),
       add: buildConnectionForm(credentials),
@@ -55,7 +59,8 @@ export const credentialIntegration: Integration = {
     items: (await api.call('list-credentials')).items.map((item) => ({
       name: item.name,
       details: [item.type, `Stored in ${item.store}`, item.path, item.environment, item.service],
-      edit: buildCredentialForm(item),
+      edit: () =>
+        loadForm(api.callWithEtag('get-credential', { params: { credential: item.name } }), buildCredentialForm),
       remove: {
         warning: warn(item.name),
         submit: () => api.call('delete-credential', { params: { credential: item.name } }),
@@ -160,7 +165,7 @@ const buildConnectionForm = (credentials: readonly Credential[], current?: Named
       },
     ];
   },
-  save({ name, access, modelSql: runner, port, allowedOrigins, ...rest }) {
+  save({ name, access, modelSql: runner, port, allowedOrigins, ...rest }, precondition) {
     const body: object = {
       ...rest,
       readOnly: access !== 'read-write' && access !== sharedAccess,
@@ -169,7 +174,11 @@ const buildConnectionForm = (credentials: readonly Credential[], current?: Named
       port: port && Number(port),
       allowedOrigins: splitList(allowedOrigins),
     };
-    return api.call('put-connection', { params: { connection: name }, body: body as RequestBody<'put-connection'> });
+    return api.call('put-connection', {
+      params: { connection: name },
+      body: body as RequestBody<'put-connection'>,
+      ...precondition,
+    });
   },
 });
 
@@ -195,6 +204,10 @@ const buildCredentialForm = (saved?: Credential): Form => ({
       { name: 'service', label: 'Service' },
     ];
   },
-  save: ({ name, ...body }) =>
-    api.call('put-credential', { params: { credential: name }, body: body as RequestBody<'put-credential'> }),
+  save: ({ name, ...body }, precondition) =>
+    api.call('put-credential', {
+      params: { credential: name },
+      body: body as RequestBody<'put-credential'>,
+      ...precondition,
+    }),
 });

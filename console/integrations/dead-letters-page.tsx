@@ -51,7 +51,7 @@ function ReplayDialog({ id, onClose }: { id: string; onClose(): void }): ReactNo
   async function replay({ payload }: FormValues): Promise<void> {
     // The text is redacted, so an unchanged payload is replayed from the stored original.
     const body = payload === undefined || payload === text?.trim() ? undefined : new Blob([payload]);
-    const { alerts } = await api.call('replay-dead-letter', { params, idempotencyKey: crypto.randomUUID(), body });
+    const { alerts } = await api.call('replay-dead-letter', { params, body });
     notify({ type: 'success', header: `Replayed ${pluralize(alerts, 'alert')}` });
   }
   const fields = isEditable ? [{ name: 'payload', label: 'Payload', initial: text, code: true }] : [];

@@ -3,48 +3,60 @@ import type { ReactNode } from 'react';
 import type { SetupStep } from '../../src/contracts/api/setup.ts';
 import { Name } from '../../src/contracts/connectors/credential.ts';
 import { Copyable } from '../components/command.tsx';
-import { type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
+import { type DialogForm, EditDialog, type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
 import type { Dialog } from '../components/resource-table.tsx';
 import type { Form, Item, ItemValues } from './integration.ts';
 
-interface EditOptions {
+interface SaveOptions {
   title: string;
-  /** The name of the item to edit. Without it, the dialog adds one. */
-  name?: string;
-  items: readonly Item[];
   testsOnSave: boolean | undefined;
 }
 
-/** Returns the dialog that adds or edits an item. */
-export function editItem(form: Form, { title, name, items, testsOnSave }: EditOptions): Dialog {
-  const { types, saved } = form;
-  const identify = (values: FormValues): ItemValues => ({
-    name: name ?? '',
-    type: String(saved?.type ?? types[0]),
-    ...values,
-  });
+/** Returns the dialog that adds an item. It asks for the name and the type, which cannot be changed later. */
+export function addItem(form: Form, items: readonly Item[], { title, testsOnSave }: SaveOptions): Dialog {
+  const { types } = form;
+  const identify = (values: FormValues): ItemValues => ({ name: '', type: String(types[0]), ...values });
   function validate(text: string): string | undefined {
     if (items.some((item) => item.name === text.trim())) return 'This name is in use.';
     return Name.safeParse(text.trim()).success ? undefined : 'Use lowercase letters, digits and hyphens.';
   }
   function listFields(edits: FormValues): Field[] {
     const values = identify(edits);
-    const fields = form.listFields(values);
-    if (saved) return fields.map((field) => ({ ...field, initial: saved[field.name]?.toString() ?? field.initial }));
     return [
-      { name: 'name', label: 'Name', required: true, validate },
+      { name: 'name', path: 'id', label: 'Name', required: true, validate },
       { name: 'type', label: 'Type', description: form.describeType?.(values.type), initial: types[0], options: types },
-      ...fields,
+      ...form.listFields(values),
     ];
   }
   return (onClose, test) => {
     async function submit(values: FormValues): Promise<void> {
-      await form.save(identify(values));
+      await form.save(identify(values), { mustBeNew: true });
       if (testsOnSave) test(identify(values).name);
     }
     return <FormDialog title={title} fields={listFields} submit={submit} onClose={onClose} />;
   };
 }
+
+/** Returns the dialog that edits an item. */
+export const editItem =
+  (name: string, read: NonNullable<Item['edit']>, { title, testsOnSave }: SaveOptions): Dialog =>
+  (onClose, test) => {
+    async function load(): Promise<DialogForm> {
+      const { body: form, etag } = await read();
+      const { saved = {} } = form;
+      const identify = (values: FormValues): ItemValues => ({ name, type: String(saved.type), ...values });
+      const fill = (field: Field) => ({ ...field, initial: saved[field.name]?.toString() ?? field.initial });
+      return {
+        version: etag,
+        fields: (edits) => form.listFields(identify(edits)).map(fill),
+        async submit(values) {
+          await form.save(identify(values), { ifMatch: etag });
+          if (testsOnSave) test(name);
+        },
+      };
+    }
+    return <EditDialog title={title} load={load} onClose={onClose} />;
+  };
 
 /** Shows instructions, with their commands and values ready to copy. */
 export const SetupSteps = ({ steps }: { steps: readonly SetupStep[] }): ReactNode => (

@@ -10,6 +10,7 @@ import { api } from '../api/client.ts';
 import { isOwner } from '../app/session.ts';
 import { type Field, type FormValues, splitList } from '../components/form-dialog.tsx';
 import type { Form, Integration } from './integration.ts';
+import { loadForm } from './integration.ts';
 
 export const evidenceSourceIntegration: Integration = {
   title: 'Evidence sources',
@@ -24,7 +25,10 @@ export const evidenceSourceIntegration: Integration = {
       items: items.map((item) => ({
         name: item.name,
         details: [item.config.type, formatSourceOptions(item), formatSourceScope(item)],
-        edit: buildForm(types, projects, item),
+        edit: () =>
+          loadForm(api.callWithEtag('get-evidence-source', { params: { source: item.name } }), (current) =>
+            buildForm(types, projects, current),
+          ),
         remove: {
           warning: `Investigations will no longer read ${item.name}. Its credential is deleted.`,
           submit: () => api.call('delete-evidence-source', { params: { source: item.name } }),
@@ -52,6 +56,7 @@ function toField(type: string, option: SourceOption, value: unknown): Field {
   const { name, kind, description, isRequired, choices = kind === 'boolean' ? ['true', 'false'] : undefined } = option;
   return {
     name: toFieldName(type, name),
+    path: name,
     label: toLabel(name),
     description: [description.replace(/([^.])$/, '$1.'), formats[kind]].filter(Boolean).join(' '),
     initial: value === undefined ? option.default : formatOptionValue(value),
@@ -75,6 +80,7 @@ function buildCredentialFields(
     : 'It is never shown again.';
   const value: Field = {
     name: toFieldName(type, 'credential'),
+    path: 'credential',
     label: 'Credential',
     description: `${credential.description}. ${note}`,
     required: credential.isRequired && !isStored,
@@ -109,7 +115,7 @@ function buildForm(types: readonly EvidenceSourceType[], projects: string[], cur
         clustersField,
       ];
     },
-    save({ name, type, project, clusters, stored, ...values }) {
+    save({ name, type, project, clusters, stored, ...values }, precondition) {
       const entered = (findType(type)?.options ?? []).flatMap((option) => {
         const text = values[toFieldName(type, option.name)];
         return text === undefined ? [] : [[option.name, parseOptionValue(option, text)]];
@@ -120,7 +126,7 @@ function buildForm(types: readonly EvidenceSourceType[], projects: string[], cur
         project,
         clusters: splitList(clusters),
       };
-      return api.call('put-evidence-source', { params: { source: name }, body });
+      return api.call('put-evidence-source', { params: { source: name }, body, ...precondition });
     },
   };
 }

@@ -3,6 +3,7 @@ import type { ReactNode } from 'react';
 import type { SetupStep } from '../../src/contracts/api/setup.ts';
 import type { SiteConfig } from '../../src/contracts/api/system.ts';
 import type { CurrentUser } from '../../src/contracts/api/users.ts';
+import type { HttpResult } from '../../src/shared/api/client.ts';
 import type { KnownSite } from '../../src/views/setup/steps.ts';
 import type { Field, FormValues } from '../components/form-dialog.tsx';
 import type { Dialogs, Test } from '../components/resource-table.tsx';
@@ -50,7 +51,8 @@ export interface Item {
   targets?: string[];
   /** Folds away an item that every server has, whether or not it is used. */
   isBuiltIn?: boolean;
-  edit?: Form;
+  /** Reads the item's latest version, and returns the form for it. */
+  edit?(): Promise<HttpResult<Form>>;
   remove?: { warning: string; submit(): Promise<unknown> };
   actions?: Dialogs;
 }
@@ -64,5 +66,17 @@ export interface Form {
   /** The type and the initial values of the item to edit. */
   saved?: Readonly<Record<string, unknown>> | undefined;
   listFields(values: ItemValues): Field[];
-  save(values: ItemValues): Promise<unknown>;
+  save(values: ItemValues, precondition: Precondition): Promise<unknown>;
 }
+
+/** The part of a request that keeps it from replacing an item that the user has not seen. */
+export type Precondition = { ifMatch: string | undefined } | { mustBeNew: true };
+
+/** Returns the form for an item that is being read. */
+export const loadForm = async <T>(
+  read: Promise<HttpResult<T>>,
+  build: (item: T) => Form,
+): Promise<HttpResult<Form>> => {
+  const { body, etag } = await read;
+  return { body: build(body), etag };
+};

@@ -14,7 +14,7 @@ import { channelIntegration, slackAccountIntegration } from './channels.tsx';
 import { SetupChecklist } from './checklist.tsx';
 import { connectionIntegration, credentialIntegration } from './connections.ts';
 import { awsIntegration, clusterIntegration, emailIntegration, llmIntegration, ssoIntegration } from './deployed.tsx';
-import { editItem, explainSetup } from './dialogs.tsx';
+import { addItem, editItem, explainSetup } from './dialogs.tsx';
 import { evidenceSourceIntegration } from './evidence-sources.ts';
 import type { Integration, Item } from './integration.ts';
 import { repositoryIntegration } from './repositories.ts';
@@ -67,10 +67,10 @@ function IntegrationSection({ title, noun, description, isEssential, testsOnSave
   const addLabel = `${Array.isArray(add) ? 'Set up' : 'Add'} ${noun}`;
   const addDialog = Array.isArray(add)
     ? explainSetup(addLabel, add)
-    : add && editItem(add, { title: addLabel, items, testsOnSave });
+    : add && addItem(add, items, { title: addLabel, testsOnSave });
   const listActions = ({ name, edit, remove, actions }: Item): Dialogs => ({
     ...actions,
-    ...(canEdit && edit && { Edit: editItem(edit, { title: `Update ${name}`, name, items, testsOnSave }) }),
+    ...(canEdit && edit && { Edit: editItem(name, edit, { title: `Update ${name}`, testsOnSave }) }),
     ...(canEdit && remove && { Remove: confirm(`Remove ${noun}`, remove.warning, remove.submit) }),
   });
   return (

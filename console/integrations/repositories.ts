@@ -13,6 +13,7 @@ import { api } from '../api/client.ts';
 import { isOwner } from '../app/session.ts';
 import { type Field, splitChoices, splitList } from '../components/form-dialog.tsx';
 import type { Form, Integration } from './integration.ts';
+import { loadForm } from './integration.ts';
 
 export const repositoryIntegration: Integration = {
   title: 'Git repositories',
@@ -25,7 +26,7 @@ export const repositoryIntegration: Integration = {
       name: item.id,
       details: [item.provider, item.url, ...describeUses(item), ...item.mappings.map(describeMapping)],
       targets: [`repository ${item.url}`],
-      edit: buildForm(item),
+      edit: () => loadForm(api.callWithEtag('get-repository', { params: { repository: item.id } }), buildForm),
       remove: {
         warning: `Mendgate will no longer read ${item.url}, or open or follow pull requests in it. Revoke its tokens at the provider too.`,
         submit: () => api.call('disconnect-repository', { params: { repository: item.id } }),
@@ -93,7 +94,10 @@ const listPullRequestFields = (isStored: boolean): Field[] => [
 ];
 
 const listReadingFields = (isStored: boolean): Field[] => [
-  createTokenField('readToken', 'Read-only token', 'A token that can write is refused.', isStored),
+  {
+    ...createTokenField('readToken', 'Read-only token', 'A token that can write is refused.', isStored),
+    path: 'reading.token',
+  },
   {
     name: 'projects',
     feature: 'projects',
@@ -128,7 +132,7 @@ function buildForm(current?: Repository): Form {
       ...(splitChoices(uses).includes('pull-requests') ? listPullRequestFields(stored.includes('pull-requests')) : []),
       ...(splitChoices(uses).includes('reading') ? listReadingFields(stored.includes('reading')) : []),
     ],
-    save({ name, type, url = current?.url, uses, token, mappings, readToken, projects, paths }) {
+    save({ name, type, url = current?.url, uses, token, mappings, readToken, projects, paths }, precondition) {
       const reading = { token: readToken, projects: splitList(projects), paths: parsePaths(paths) };
       const body = {
         provider: type,
@@ -137,7 +141,11 @@ function buildForm(current?: Repository): Form {
         mappings: parseMappings(mappings),
         reading: splitChoices(uses).includes('reading') ? reading : null,
       };
-      return api.call('connect-repository', { params: { repository: name }, body: body as ConnectRepositoryRequest });
+      return api.call('connect-repository', {
+        params: { repository: name },
+        body: body as ConnectRepositoryRequest,
+        ...precondition,
+      });
     },
   };
 }

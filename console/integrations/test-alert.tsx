@@ -4,13 +4,14 @@ import FormField from '@cloudscape-design/components/form-field';
 import Modal from '@cloudscape-design/components/modal';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import Textarea from '@cloudscape-design/components/textarea';
-import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import type { TestAlertCheck } from '../../src/contracts/api/setup.ts';
 import { runTestAlert } from '../../src/views/setup/test-alert.ts';
 import { api } from '../api/client.ts';
 import { ErrorAlert, LazyDetails } from '../components/section.tsx';
 import { Message } from '../components/untrusted-text.tsx';
+import { useSubmit } from '../forms/use-submit.ts';
+import { useUnsavedInput } from '../forms/use-unsaved-input.tsx';
 import { pluralize } from '../view-models/format.ts';
 
 const statusTypes = { ok: 'success', pending: 'loading', failed: 'error', skipped: 'stopped' } as const;
@@ -30,20 +31,21 @@ async function testPayload(webhook: string, payload: string): Promise<TestAlertC
 export function TestAlertDialog({ webhook, onClose }: { webhook: string; onClose(): void }): ReactNode {
   const [payload, setPayload] = useState('');
   const [checks, setChecks] = useState<readonly TestAlertCheck[]>([]);
-  const test = useMutation({
-    mutationFn: () =>
-      payload.trim() ? testPayload(webhook, payload) : runTestAlert(api, webhook, { sleep, onProgress: setChecks }),
+  const test = useSubmit({
+    mutationFn: (sent: string) =>
+      sent.trim() ? testPayload(webhook, sent) : runTestAlert(api, webhook, { sleep, onProgress: setChecks }),
     onSettled: (result = []) => setChecks(result),
   });
+  const { confirmDiscard } = useUnsavedInput(payload.trim() && payload !== test.variables ? payload : undefined);
   return (
     <Modal
       visible
       header="Send test"
       closeAriaLabel="Close"
-      onDismiss={onClose}
+      onDismiss={() => confirmDiscard() && onClose()}
       footer={
         <Box float="right">
-          <Button variant="primary" loading={test.isPending} onClick={() => test.mutate()}>
+          <Button variant="primary" loading={test.isPending} onClick={() => test.mutate(payload)}>
             Send test
           </Button>
         </Box>

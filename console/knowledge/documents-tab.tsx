@@ -3,12 +3,10 @@ import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
 import Container from '@cloudscape-design/components/container';
 import Header from '@cloudscape-design/components/header';
-import Modal from '@cloudscape-design/components/modal';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import type { TableProps } from '@cloudscape-design/components/table';
 import Table from '@cloudscape-design/components/table';
-import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { DocumentType, type KnowledgeDocument } from '../../src/contracts/knowledge/document.ts';
@@ -16,8 +14,9 @@ import { api } from '../api/client.ts';
 import { useDocuments } from '../api/knowledge.ts';
 import { listItems } from '../api/queries.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
+import { FormDialog } from '../components/form-dialog.tsx';
 import { RouterLink } from '../components/router-link.tsx';
-import { EmptyState, ErrorAlert, LoadMore, QueryContent } from '../components/section.tsx';
+import { EmptyState, LoadMore, QueryContent } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 import { formatCount } from '../view-models/format.ts';
@@ -119,39 +118,13 @@ interface DeleteDialogProps {
 }
 
 function DeleteDialog({ document, onQueued, onClose }: DeleteDialogProps): ReactNode {
-  const removal = useMutation({
-    mutationFn: () => api.call('remove-knowledge-document', { params: { document: document.id } }),
-    onSuccess: () => {
-      onQueued();
-      onClose();
-    },
-  });
+  const remove = () => api.call('remove-knowledge-document', { params: { document: document.id } }).then(onQueued);
   return (
-    <Modal
-      visible
-      onDismiss={onClose}
-      closeAriaLabel="Close"
-      header="Delete this document?"
-      footer={
-        <Box float="right">
-          <SpaceBetween direction="horizontal" size="xs">
-            <Button variant="link" onClick={onClose}>
-              Cancel
-            </Button>
-            <Button variant="primary" loading={removal.isPending} onClick={() => removal.mutate()}>
-              Delete
-            </Button>
-          </SpaceBetween>
-        </Box>
-      }
-    >
-      <SpaceBetween size="s">
-        <Box variant="strong">
-          <InlineText text={document.path} />
-        </Box>
-        <Box>Searches will no longer find it. Incidents that already cite it keep their copy of the passage.</Box>
-        {removal.error && <ErrorAlert header="Failed to delete the document" error={removal.error} />}
-      </SpaceBetween>
-    </Modal>
+    <FormDialog title="Delete this document?" submitLabel="Delete" fields={[]} submit={remove} onClose={onClose}>
+      <Box variant="strong">
+        <InlineText text={document.path} />
+      </Box>
+      <Box>Searches will no longer find it. Incidents that already cite it keep their copy of the passage.</Box>
+    </FormDialog>
   );
 }

@@ -22,6 +22,7 @@ import { useNotifications } from '../app/notifications.tsx';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { LoadMore, QueryContent, Section } from '../components/section.tsx';
 import { InlineText, Paragraph } from '../components/untrusted-text.tsx';
+import { useSubmit } from '../forms/use-submit.ts';
 import { pluralize } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 import { JobList } from './job-list.tsx';
@@ -153,7 +154,7 @@ function EmbeddingProgress(): ReactNode {
   const me = useCurrentUser();
   const { notifyError } = useNotifications();
   const { data, refetch } = useEmbeddingStatus();
-  const start = useMutation({
+  const start = useSubmit({
     mutationFn: () => api.call('start-knowledge-embeddings'),
     onSuccess: () => refetch(),
     onError: (error) => notifyError('Failed to start embedding', error),

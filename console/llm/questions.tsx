@@ -6,7 +6,7 @@ import Select from '@cloudscape-design/components/select';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import Textarea from '@cloudscape-design/components/textarea';
-import { useMutation, useQueryClient } from '@tanstack/react-query';
+import { useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useEffect, useState } from 'react';
 import type { ApprovalRequestView, IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import type { AgentStep } from '../../src/contracts/llm/investigation.ts';
@@ -16,11 +16,13 @@ import { useConversations, useQuestions } from '../api/llm.ts';
 import { queryKeys } from '../api/queries.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
 import { canApprove, useCurrentUser, useSiteConfig } from '../app/session.ts';
-import { FormDialog, type FormValues } from '../components/form-dialog.tsx';
+import { type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
 import { LlmLabel } from '../components/labels.tsx';
 import { ErrorAlert, LazyDetails, QueryContent, Section } from '../components/section.tsx';
 import { Time, useNowInstant } from '../components/time.tsx';
 import { InlineText, Message } from '../components/untrusted-text.tsx';
+import { useDialog } from '../forms/dialog-host.tsx';
+import { useForm } from '../forms/use-form.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 import { CitedTextView } from './reasoning.tsx';
 import { AgentSteps } from './steps.tsx';
@@ -126,22 +128,29 @@ function QuestionItem({ incident, steps, question }: QuestionItemProps): ReactNo
 function AnswerButton({ question: { by, approvalRequest = '' } }: { question: Question }): ReactNode {
   const me = useCurrentUser();
   const client = useQueryClient();
-  const [isOpen, setOpen] = useState(false);
+  const openDialog = useDialog();
   const submit = async ({ message = '' }: FormValues) => {
     await api.call('answer-question', { params: { approvalRequest }, body: { message } });
     await client.invalidateQueries();
   };
   if (!canApprove(me) || me.id === by) return null;
   const fields = [{ name: 'message', label: 'Your answer', multiline: true, required: true }];
+  const dialog = (onClose: () => void) => (
+    <FormDialog title="Answer" fields={fields} submit={submit} onClose={onClose} />
+  );
   return (
     <div>
-      <Button onClick={() => setOpen(true)}>Answer</Button>
-      {isOpen && <FormDialog title="Answer" fields={fields} submit={submit} onClose={() => setOpen(false)} />}
+      <Button onClick={() => openDialog(dialog)}>Answer</Button>
     </div>
   );
 }
 
-const emptyDraft = { text: '', replacePlan: false, code: '', key: '' };
+const questionField: Field = {
+  name: 'text',
+  label: 'Your question',
+  required: true,
+  validate: (text) => QuestionRequest.safeParse({ text }).error?.issues[0]?.message,
+};
 
 /** `submitted` lists the requests whose submitter gets the question in place of the LLM. */
 function QuestionForm({
@@ -152,43 +161,33 @@ function QuestionForm({
   submitted: ApprovalRequestView[];
 }): ReactNode {
   const client = useQueryClient();
-  // The key changes with the text, so that resending after a lost response is not charged twice.
-  const [draft, setDraft] = useState(emptyDraft);
-  const { text, code, key } = draft;
-  const edit = (change: Partial<typeof draft>) => setDraft({ ...draft, ...change, key: crypto.randomUUID() });
+  const [code, setCode] = useState('');
+  const [replacePlan, setReplacePlan] = useState(false);
   const plans = submitted.map(({ code: value, proposal }) => ({
     value,
     label: toDisplayLine(details.proposals.find(({ id }) => id === proposal)?.plan.title ?? value),
   }));
   const plan = plans.find(({ value }) => value === code) ?? plans[0];
-  const body = plan
-    ? { text, ...(plans.length > 1 && { plan: plan.value }) }
-    : { text, replacePlan: draft.replacePlan };
-  const ask = useMutation({
-    mutationFn: () =>
-      api.call('ask-question', { params: { incident: details.incident.id }, idempotencyKey: key, body }),
-    onSuccess: () => {
-      setDraft(emptyDraft);
-      return client.invalidateQueries({ queryKey: queryKeys.incident(details.incident.id) });
+  const form = useForm({
+    fields: [questionField],
+    async submit({ text = '' }) {
+      const body = plan ? { text, ...(plans.length > 1 && { plan: plan.value }) } : { text, replacePlan };
+      await api.call('ask-question', { params: { incident: details.incident.id }, body });
+      setReplacePlan(false);
+      await client.invalidateQueries({ queryKey: queryKeys.incident(details.incident.id) });
     },
   });
-  const { error } = QuestionRequest.safeParse({ text });
   const recipient = plan
     ? 'It goes to whoever submitted the plan, which stays pending.'
     : 'The LLM answers from live data that you may read. If you ask for a fix, it needs approval like any other.';
   return (
     <SpaceBetween size="s">
-      <FormField
-        label="Your question"
-        description={recipient}
-        stretch
-        errorText={text.trim() && error?.issues[0]?.message}
-      >
+      <FormField label={questionField.label} description={recipient} stretch errorText={form.getError(questionField)}>
         <Textarea
           rows={2}
-          value={text}
-          readOnly={ask.isPending}
-          onChange={({ detail }) => edit({ text: detail.value })}
+          value={form.typed.text ?? ''}
+          readOnly={form.isSaving}
+          onChange={({ detail }) => form.edit({ text: detail.value })}
         />
       </FormField>
       {plan && plans.length > 1 && (
@@ -196,16 +195,16 @@ function QuestionForm({
           ariaLabel="The plan that it is about"
           options={plans}
           selectedOption={plan}
-          onChange={({ detail }) => edit({ code: detail.selectedOption.value ?? '' })}
+          onChange={({ detail }) => setCode(detail.selectedOption.value ?? '')}
         />
       )}
       {!plan && details.incident.status === 'waiting' && (
-        <Checkbox checked={draft.replacePlan} onChange={({ detail }) => edit({ replacePlan: detail.checked })}>
+        <Checkbox checked={replacePlan} onChange={({ detail }) => setReplacePlan(detail.checked)}>
           If the answer proposes a fix, replace the plan that is waiting for approval
         </Checkbox>
       )}
-      {ask.error && <ErrorAlert header="Failed to send the question" error={ask.error} />}
-      <Button disabled={error !== undefined} loading={ask.isPending} onClick={() => ask.mutate()}>
+      {form.error && <ErrorAlert header="Failed to send the question" error={form.error} />}
+      <Button disabled={form.isInvalid} loading={form.isSaving} onClick={form.submit}>
         Ask
       </Button>
     </SpaceBetween>

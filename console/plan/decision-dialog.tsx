@@ -6,40 +6,44 @@ import Input from '@cloudscape-design/components/input';
 import Modal from '@cloudscape-design/components/modal';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import Textarea from '@cloudscape-design/components/textarea';
+import { useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
-import { type ApprovalDetails, type DecisionRequest, listUnconfirmed } from '../../src/contracts/api/approvals.ts';
+import { type ApprovalDetails, listUnconfirmed, toDecisionFields } from '../../src/contracts/api/approvals.ts';
 import { parseInstant } from '../../src/contracts/common/time.ts';
+import { getReviewedFields } from '../../src/shared/remediation/request.ts';
+import { api } from '../api/client.ts';
+import { useIncident } from '../api/queries.ts';
+import { useNotifications } from '../app/notifications.tsx';
+import { type FormValues } from '../components/form-dialog.tsx';
+import { ErrorAlert } from '../components/section.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
+import { FormProblem } from '../forms/form-problem.tsx';
+import { useForm } from '../forms/use-form.ts';
+import { useSubmit } from '../forms/use-submit.ts';
 import { timeZone } from '../view-models/format.ts';
+import { findRequestUpdate, type RequestUpdate } from '../view-models/request-updates.ts';
+import { toDisplayLine } from '../view-models/text.ts';
 import { DecisionView } from './decision-view.tsx';
 import { getVerdictLabels, type Verdict } from './verdicts.ts';
 
-/** What an approver enters besides the verdict. */
-export type DecisionInputs = Pick<DecisionRequest, 'reason' | 'runAt' | 'askBeforeRollback'>;
-
 interface DialogProps {
+  /** The request as it was shown when the dialog opened. */
   approvalRequest: ApprovalDetails;
   verdict: Verdict;
-  busy: boolean;
-  /** Disables submission because the plan has changed, or a teammate has commented. */
-  blocked: boolean;
-  errorAlert: ReactNode;
-  onDecide(inputs: DecisionInputs): void;
+  /** The signed token of the email through which the user came to this request. */
+  link: string | undefined;
   onClose(): void;
 }
 const maxReasonLength = 2000;
+const pollIntervalMs = 3000;
 
-/** Confirmation dialog with a plan summary and a field for the reason. */
-export function DecisionDialog({
-  approvalRequest,
-  verdict,
-  busy,
-  blocked,
-  errorAlert,
-  onDecide,
-  onClose,
-}: DialogProps): ReactNode {
-  const [reason, setReason] = useState('');
+/** Confirms a decision on the plan that it shows. If the request changes, the user must review that first. */
+export function DecisionDialog({ approvalRequest: opened, verdict, link, onClose }: DialogProps): ReactNode {
+  const [approvalRequest, setRequest] = useState(opened);
+  const client = useQueryClient();
+  const { notify } = useNotifications();
+  const form = useForm({ fields: [{ name: 'reason', label: 'Reason' }], submit }, { onClose });
+  const { reason = '' } = form.typed;
   const [submitted, setSubmitted] = useState(false);
   const [startTime, setStartTime] = useState<string>();
   const [isAskedFirst, setAskedFirst] = useState(false);
@@ -51,13 +55,40 @@ export function DecisionDialog({
   const toConfirm = verdict === 'approved' ? listUnconfirmed(approvalRequest) : [];
   const [confirmed, setConfirmed] = useState<string[]>([]);
   const isUnconfirmed = toConfirm.some((text) => !confirmed.includes(text));
+  const isApproval = toDecisionFields(verdict).verdict === 'approved';
+  const details = useIncident(opened.incident, pollIntervalMs).data;
+  const update = details && !form.isSaving ? findRequestUpdate(details, approvalRequest, isApproval) : undefined;
+  async function submit(values: FormValues): Promise<void> {
+    const { name, plan } = approvalRequest;
+    const body = {
+      ...toDecisionFields(verdict),
+      ...getReviewedFields(approvalRequest),
+      reason: values.reason,
+      runAt,
+      askBeforeRollback: isAskedFirst || undefined,
+      confirm: toConfirm.length > 0 || undefined,
+      link: name === opened.name ? link : undefined,
+    };
+    const { status, approvals, requiredApprovals } = await api
+      .call('submit-decision', { params: { approvalRequest: name }, body })
+      .finally(() => void client.invalidateQueries());
+    notify({
+      type: 'success',
+      header: `${labels.success}: ${toDisplayLine(plan.title, 120)}`,
+      content: isApproval && status === 'pending' && `${approvals} of ${requiredApprovals} approvals received.`,
+    });
+  }
   const decide = () => {
     setSubmitted(true);
-    if (tooLong || isBadTime || isUnconfirmed) return;
-    onDecide({ reason: reason.trim() || undefined, runAt, askBeforeRollback: isAskedFirst || undefined });
+    if (!tooLong && !isBadTime && !isUnconfirmed) form.submit();
   };
+  function review(next: ApprovalDetails): void {
+    setRequest(next);
+    if (next.planHash !== approvalRequest.planHash) setConfirmed([]);
+    form.clearError();
+  }
   return (
-    <Modal visible onDismiss={onClose} header={labels.title} closeAriaLabel="Close" size="large">
+    <Modal visible onDismiss={form.close} header={labels.title} closeAriaLabel="Close" size="large">
       <SpaceBetween size="m">
         {labels.description && <Box>{labels.description}</Box>}
         <DecisionView isInDialog context={approvalRequest} />
@@ -88,7 +119,7 @@ export function DecisionDialog({
           errorText={tooLong && `${reason.length - maxReasonLength} characters over the limit`}
           constraintText={`${reason.length} of ${maxReasonLength} characters`}
         >
-          <Textarea value={reason} onChange={({ detail }) => setReason(detail.value)} rows={2} />
+          <Textarea value={reason} onChange={({ detail }) => form.edit({ reason: detail.value })} rows={2} />
         </FormField>
         {isPlanApproval && approvalRequest.plan.rollback !== undefined && !approvalRequest.askBeforeRollback && (
           <Checkbox checked={isAskedFirst} onChange={({ detail }) => setAskedFirst(detail.checked)}>
@@ -102,18 +133,53 @@ export function DecisionDialog({
             onChange={setStartTime}
           />
         )}
-        {errorAlert}
+        {update ? (
+          <UpdateAlert {...update} onReview={review} />
+        ) : (
+          form.error && <FormProblem form={form} header="Failed to record the decision" />
+        )}
         {/* A modal's footer would stay on the screen, ahead of what the approver has yet to read. */}
         <div className="mg-dialog-buttons">
-          <Button variant="link" onClick={onClose} disabled={busy}>
+          <Button variant="link" onClick={form.close} disabled={form.isSaving}>
             Cancel
           </Button>
-          <Button variant="primary" onClick={decide} loading={busy} loadingText="Sending" disabled={blocked}>
+          <Button
+            variant="primary"
+            onClick={decide}
+            loading={form.isSaving}
+            loadingText="Sending"
+            disabled={update !== undefined}
+          >
             {labels.button}
           </Button>
         </div>
       </SpaceBetween>
     </Modal>
+  );
+}
+
+function UpdateAlert({
+  header,
+  text,
+  next,
+  onReview,
+}: RequestUpdate & { onReview(next: ApprovalDetails): void }): ReactNode {
+  const load = useSubmit({
+    mutationFn: (approvalRequest: string) => api.call('get-approval', { params: { approvalRequest } }),
+    onSuccess: onReview,
+  });
+  const action = next && (
+    <Button loading={load.isPending} onClick={() => load.mutate(next.name)}>
+      {next.label}
+    </Button>
+  );
+  return (
+    <div role="alert">
+      <Alert type="warning" header={header} action={action}>
+        <InlineText text={`${text} Your decision was not recorded.`} maxLength={1000} />
+      </Alert>
+      {load.error && <ErrorAlert header="The request could not be loaded" error={load.error} />}
+    </div>
   );
 }
 

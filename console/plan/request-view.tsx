@@ -1,6 +1,6 @@
 import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
-import { useMutation, useQueryClient } from '@tanstack/react-query';
+import { useQueryClient } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import type { CurrentUser } from '../../src/contracts/api/users.ts';
@@ -8,6 +8,7 @@ import { isAsking } from '../../src/views/decision/steps.ts';
 import { api } from '../api/client.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { canApprove } from '../app/session.ts';
+import { useSubmit } from '../forms/use-submit.ts';
 import { DecisionView, type DecisionViewProps } from './decision-view.tsx';
 
 interface RequestViewProps extends Pick<DecisionViewProps, 'diffLabel'> {
@@ -21,7 +22,7 @@ export function RequestView({ approvalRequest, me, ...layout }: RequestViewProps
   const { name, planHash, userSteps, unacknowledged, takenBy = [] } = approvalRequest;
   const client = useQueryClient();
   const { notifyError } = useNotifications();
-  const take = useMutation({
+  const take = useSubmit({
     mutationFn: () =>
       api.call('take-steps', { params: { approvalRequest: name }, body: { planHash, acknowledged: unacknowledged } }),
     onError: (error) => notifyError('Failed to take the plan. Check that it is still current before you run it', error),

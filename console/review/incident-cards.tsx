@@ -1,7 +1,7 @@
 import Alert from '@cloudscape-design/components/alert';
 import Button from '@cloudscape-design/components/button';
-import { useMutation, useQueryClient } from '@tanstack/react-query';
-import { type ReactNode, Suspense, useState } from 'react';
+import { useQueryClient } from '@tanstack/react-query';
+import { type ReactNode, Suspense } from 'react';
 import type { ApprovalRequestView, IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
 import { formatSchedule } from '../../src/views/remediation/timing.ts';
@@ -11,6 +11,8 @@ import { canApprove, useCurrentUser } from '../app/session.ts';
 import { FormDialog, type FormValues } from '../components/form-dialog.tsx';
 import { LoadingSkeleton, Section } from '../components/section.tsx';
 import { Sentence } from '../components/untrusted-text.tsx';
+import { useDialog } from '../forms/dialog-host.tsx';
+import { useSubmit } from '../forms/use-submit.ts';
 import { findPlanBlocker } from '../view-models/review.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 import { TriageForm } from './forms.ts';
@@ -31,7 +33,7 @@ export function TriageReviewCard({ incident }: { incident: Incident }): ReactNod
 export function GeneratePlanButton({ incident }: { incident: Incident }): ReactNode {
   const client = useQueryClient();
   const { notifyError } = useNotifications();
-  const generate = useMutation({
+  const generate = useSubmit({
     mutationFn: () =>
       api.call('run-incident-command', { params: { incident: incident.id }, body: { command: 'investigate' } }),
     onError: (error) => notifyError('Failed to request a plan', error),
@@ -58,7 +60,7 @@ export function WaitingPlanCard({
   details: IncidentDetails;
   request: ApprovalRequestView;
 }): ReactNode {
-  const [isCanceling, setCanceling] = useState(false);
+  const openDialog = useDialog();
   const me = useCurrentUser();
   const client = useQueryClient();
   const title = details.proposals.find(({ id }) => id === request.proposal)?.plan.title ?? '';
@@ -66,34 +68,32 @@ export function WaitingPlanCard({
     await api.call('cancel-execution', { params: { approvalRequest: `${request.incident}.${request.id}` }, body });
     await client.invalidateQueries();
   };
+  const dialog = (onClose: () => void) => (
+    <FormDialog
+      title="Cancel execution"
+      fields={[{ name: 'reason', label: 'Reason' }]}
+      submit={cancel}
+      onClose={onClose}
+    >
+      <span>
+        The plan will not run, and Mendgate will not propose another one. While the problem lasts, the incident is
+        escalated, unless it has other plans.
+      </span>
+    </FormDialog>
+  );
   return (
-    <>
-      <Alert
-        type="info"
-        header={
-          request.schedule ? (
-            <Sentence text={`Scheduled to start ${formatSchedule(request.schedule)}`} />
-          ) : (
-            'Waiting to start'
-          )
-        }
-        action={canApprove(me) && <Button onClick={() => setCanceling(true)}>Cancel execution</Button>}
-      >
-        {toDisplayLine(title, 200)}. Its preconditions and the policy are checked again before it starts.
-      </Alert>
-      {isCanceling && (
-        <FormDialog
-          title="Cancel execution"
-          fields={[{ name: 'reason', label: 'Reason' }]}
-          submit={cancel}
-          onClose={() => setCanceling(false)}
-        >
-          <span>
-            The plan will not run, and Mendgate will not propose another one. While the problem lasts, the incident is
-            escalated, unless it has other plans.
-          </span>
-        </FormDialog>
-      )}
-    </>
+    <Alert
+      type="info"
+      header={
+        request.schedule ? (
+          <Sentence text={`Scheduled to start ${formatSchedule(request.schedule)}`} />
+        ) : (
+          'Waiting to start'
+        )
+      }
+      action={canApprove(me) && <Button onClick={() => openDialog(dialog)}>Cancel execution</Button>}
+    >
+      {toDisplayLine(title, 200)}. Its preconditions and the policy are checked again before it starts.
+    </Alert>
   );
 }

@@ -3,13 +3,14 @@ import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
 import ColumnLayout from '@cloudscape-design/components/column-layout';
 import FormField from '@cloudscape-design/components/form-field';
+import Modal from '@cloudscape-design/components/modal';
 import SpaceBetween from '@cloudscape-design/components/space-between';
-import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type KeyboardEvent, type ReactNode, useState } from 'react';
 import type { EditIssue } from '../../src/contracts/api/reviews.ts';
-import { Control, type Field } from '../components/form-dialog.tsx';
-import { ErrorAlert } from '../components/section.tsx';
-import { recordEdit, redo, startHistory, undo } from '../view-models/edit-history.ts';
+import { Control, type Field, type FormValues } from '../components/form-dialog.tsx';
+import { FormProblem } from '../forms/form-problem.tsx';
+import type { FormState } from '../forms/use-form.ts';
+import { type EditHistory, recordEdit, redo, startHistory, undo } from '../view-models/edit-history.ts';
 import type { ReviewValues } from '../view-models/review.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 import { EditDiff } from './edit-diff.tsx';
@@ -17,50 +18,49 @@ import { EditDiff } from './edit-diff.tsx';
 /** A field of a review form. `maxLength` adds a character counter. */
 export type ReviewField = Field & { maxLength?: number | null };
 
-/** Holds the values and notes of a review form, with their undo history. */
-export function useReview(initial: ReviewValues) {
-  const [history, setHistory] = useState(() => startHistory({ edits: {} as ReviewValues, notes: '' }));
-  // Only edits are stored, so that a field that the user has not touched follows the server.
-  const values: ReviewValues = { ...initial, ...history.present.edits };
-  return { initial, values, history, setHistory };
-}
+/** The last field of every review form. A parameter's name cannot start with an underscore. */
+const notesField: Field = { name: '_notes', path: 'notes', label: 'Notes (optional)' };
+
+/** Returns a field for each of the stored values, followed by the notes. */
+export const listReviewFields = (fields: readonly ReviewField[], stored: ReviewValues): ReviewField[] => [
+  ...fields.map((field) => ({ ...field, initial: stored[field.name] })),
+  notesField,
+];
 
 interface ReviewFormProps {
   label: string;
+  /** Shows the form in a dialog with this heading. */
+  dialogTitle?: string | undefined;
   description: string;
-  review: ReturnType<typeof useReview>;
-  fields: readonly ReviewField[];
+  form: FormState;
   issues: readonly EditIssue[];
   submitLabel: string;
   disabled?: boolean;
-  submit(notes: string | undefined): Promise<unknown>;
-  onClose?: (() => void) | undefined;
 }
 
-const notesField: Field = { name: 'notes', label: 'Notes (optional)' };
 const belongsTo = ({ field }: EditIssue, { name }: Field): boolean => field.split('.')[0] === name;
 const formatIssues = (issues: readonly EditIssue[]): string =>
   toDisplayLine(issues.map(({ message }) => message).join(' '), 600);
 
 /** A form with errors as the user types, a diff of the changes, and undo and redo. */
 export function ReviewForm(props: ReviewFormProps): ReactNode {
-  const { fields, issues, onClose } = props;
-  const { initial, values, history, setHistory } = props.review;
-  const { edits, notes } = history.present;
-  const client = useQueryClient();
-  const save = useMutation({
-    mutationFn: () => props.submit(notes.trim() || undefined),
-    onSuccess: () => onClose?.(),
-    onSettled: () => client.invalidateQueries(),
-  });
+  const { form, issues, dialogTitle } = props;
+  const fields: ReviewField[] = form.fields.filter((field) => field !== notesField);
+  const values = form.typed;
+  const [history, setHistory] = useState(() => startHistory<FormValues>({}));
+  function show(next: EditHistory<FormValues>): void {
+    setHistory(next);
+    form.edit(Object.fromEntries(form.fields.map(({ name }) => [name, next.present[name]])));
+  }
+  const edit = ({ name }: Field, value: string) => show(recordEdit(history, { ...form.edits, [name]: value }));
   const onKeyDown = (event: KeyboardEvent) => {
     const key = event.key.toLowerCase();
     if (!(event.ctrlKey || event.metaKey) || event.altKey || (key !== 'z' && key !== 'y')) return;
     event.preventDefault();
-    setHistory(key === 'y' || event.shiftKey ? redo(history) : undo(history));
+    show(key === 'y' || event.shiftKey ? redo(history) : undo(history));
   };
   const general = issues.filter((issue) => !fields.some((field) => belongsTo(issue, field)));
-  return (
+  const content = (
     <form aria-label={props.label} onKeyDown={onKeyDown} onSubmit={(event) => event.preventDefault()}>
       <SpaceBetween size="m">
         <Box color="text-body-secondary">{props.description}</Box>
@@ -73,39 +73,33 @@ export function ReviewForm(props: ReviewFormProps): ReactNode {
               constraintText={
                 field.maxLength ? `${values[field.name]?.length} of ${field.maxLength} characters` : field.description
               }
-              errorText={formatIssues(issues.filter((issue) => belongsTo(issue, field)))}
+              errorText={formatIssues(issues.filter((issue) => belongsTo(issue, field))) || form.getError(field)}
             >
-              <Control
-                field={field}
-                value={values[field.name] ?? ''}
-                onChange={(value) =>
-                  setHistory(recordEdit(history, { notes, edits: { ...edits, [field.name]: value } }))
-                }
-              />
+              <Control field={field} value={values[field.name] ?? ''} onChange={(value) => edit(field, value)} />
             </FormField>
           ))}
         </ColumnLayout>
-        <FormField label={notesField.label} stretch>
+        <FormField label={notesField.label} errorText={form.getError(notesField)} stretch>
           <Control
             field={notesField}
-            value={notes}
-            onChange={(value) => setHistory(recordEdit(history, { edits, notes: value }))}
+            value={values[notesField.name] ?? ''}
+            onChange={(value) => edit(notesField, value)}
           />
         </FormField>
         <EditDiff
-          before={initial}
-          after={values}
+          before={Object.fromEntries(fields.map(({ name, initial = '' }) => [name, initial]))}
+          after={Object.fromEntries(fields.map(({ name }) => [name, values[name] ?? '']))}
           labels={Object.fromEntries(fields.map(({ name, label }) => [name, label]))}
         />
         {general.length > 0 && <Alert type="error">{formatIssues(general)}</Alert>}
-        {save.error && <ErrorAlert header="The changes were not saved" error={save.error} />}
+        <FormProblem form={form} header="The changes were not saved" />
         <SpaceBetween direction="horizontal" size="xs" alignItems="center">
           <Button
             formAction="none"
             variant="primary"
             disabled={props.disabled || issues.length > 0}
-            loading={save.isPending}
-            onClick={() => save.mutate()}
+            loading={form.isSaving}
+            onClick={form.submit}
           >
             {props.submitLabel}
           </Button>
@@ -114,7 +108,7 @@ export function ReviewForm(props: ReviewFormProps): ReactNode {
             iconName="undo"
             disabled={history.past.length === 0}
             disabledReason="Nothing to undo"
-            onClick={() => setHistory(undo)}
+            onClick={() => show(undo(history))}
           >
             Undo
           </Button>
@@ -123,12 +117,12 @@ export function ReviewForm(props: ReviewFormProps): ReactNode {
             iconName="redo"
             disabled={history.future.length === 0}
             disabledReason="Nothing to redo"
-            onClick={() => setHistory(redo)}
+            onClick={() => show(redo(history))}
           >
             Redo
           </Button>
-          {onClose && (
-            <Button formAction="none" variant="link" onClick={onClose}>
+          {dialogTitle && (
+            <Button formAction="none" variant="link" onClick={form.close}>
               Cancel
             </Button>
           )}
@@ -136,5 +130,11 @@ export function ReviewForm(props: ReviewFormProps): ReactNode {
         </SpaceBetween>
       </SpaceBetween>
     </form>
+  );
+  if (dialogTitle === undefined) return content;
+  return (
+    <Modal visible size="large" header={dialogTitle} closeAriaLabel="Close" onDismiss={form.close}>
+      {content}
+    </Modal>
   );
 }

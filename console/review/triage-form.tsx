@@ -1,4 +1,5 @@
-import type { ReactNode } from 'react';
+import { useQueryClient } from '@tanstack/react-query';
+import { type ReactNode, useState } from 'react';
 import { Severity } from '../../src/contracts/alerts/alert.ts';
 import {
   type Incident,
@@ -11,8 +12,10 @@ import { api } from '../api/client.ts';
 import { useSetting } from '../api/queries.ts';
 import { useIsShown } from '../app/features.ts';
 import { isOwner, useCurrentUser } from '../app/session.ts';
-import { parseTriageEdit, toTriageValues } from '../view-models/review.ts';
-import { type ReviewField, ReviewForm, useReview } from './review-form.tsx';
+import { type FormValues } from '../components/form-dialog.tsx';
+import { useForm } from '../forms/use-form.ts';
+import { parseTriageEdit, type ReviewValues, toTriageValues } from '../view-models/review.ts';
+import { listReviewFields, type ReviewField, ReviewForm } from './review-form.tsx';
 
 const noOverride = 'as the policy decides';
 const { summary, likelyCause } = TriageCorrection.shape;
@@ -29,6 +32,8 @@ const listFields = (bands: readonly string[]): ReviewField[] => [
   { name: 'recommendedActions', label: 'Recommended checks', ...list },
 ];
 
+const parseEdit = (base: Triage, { band, _notes, ...values }: ReviewValues) => parseTriageEdit(base, values);
+
 /** Lists the bands that the user may select. */
 function useBands(): string[] {
   const canSkipApproval = isOwner(useCurrentUser());
@@ -38,7 +43,7 @@ function useBands(): string[] {
   return Object.entries(bands).flatMap(([name, flags]) => (canSkipApproval || flags.requires_approval ? name : []));
 }
 
-/** Confirms or corrects an incident's triage. */
+/** Confirms or corrects an incident's triage. With `onClose`, it is a dialog. */
 export function TriageForm({
   incident,
   triage,
@@ -48,15 +53,26 @@ export function TriageForm({
   triage: Triage;
   onClose?(): void;
 }): ReactNode {
-  const review = useReview({ ...toTriageValues(triage), band: noOverride });
-  const { band, ...values } = review.values;
-  const { changes, issues } = parseTriageEdit(triage, values);
+  const client = useQueryClient();
+  const bands = useBands();
+  const params = { incident: incident.id };
+  const toForm = (base: Triage) => ({
+    base,
+    version: JSON.stringify(base),
+    fields: listReviewFields(listFields(bands), { ...toTriageValues(base), band: noOverride }),
+    submit({ _notes: notes, band = noOverride }: FormValues, typed: ReviewValues) {
+      const body = { triage: parseEdit(base, typed).changes, base, notes, ...(band !== noOverride && { band }) };
+      return api.call('submit-triage-feedback', { params, body }).finally(() => client.invalidateQueries());
+    },
+  });
+  async function reload() {
+    const latest = (await api.call('get-incident', { params })).incident.triage;
+    return latest && toForm(latest);
+  }
+  const [opened] = useState(triage);
+  const form = useForm(toForm(opened), { reload, onClose });
+  const { changes, issues } = parseEdit(form.definition.base, form.typed);
   const startsPlanning = incident.review !== undefined && changes.actionable !== false;
-  const submit = (notes: string | undefined) =>
-    api.call('submit-triage-feedback', {
-      params: { incident: incident.id },
-      body: { triage: changes, notes, ...(band !== noOverride && { band }) },
-    });
   return (
     <ReviewForm
       label="Triage review"
@@ -65,12 +81,10 @@ export function TriageForm({
           ? 'Nothing is planned until the triage is approved. The policy then decides whether the plan needs approval.'
           : 'A false positive is closed. Any other change withdraws pending plans and generates a new one.'
       }
-      review={review}
-      fields={listFields(useBands())}
+      dialogTitle={onClose && 'Review triage'}
+      form={form}
       issues={issues}
       submitLabel={startsPlanning ? 'Approve and generate plan' : 'Save triage'}
-      submit={submit}
-      onClose={onClose}
     />
   );
 }

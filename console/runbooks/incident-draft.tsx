@@ -1,6 +1,6 @@
 import Button from '@cloudscape-design/components/button';
 import SpaceBetween from '@cloudscape-design/components/space-between';
-import { useMutation, useQuery } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
 import { isHealthyAgain } from '../../src/contracts/remediation/remediation.ts';
@@ -10,6 +10,7 @@ import { canApprove, useCurrentUser } from '../app/session.ts';
 import { RouterLink } from '../components/router-link.tsx';
 import { ErrorAlert } from '../components/section.tsx';
 import { Message } from '../components/untrusted-text.tsx';
+import { useSubmit } from '../forms/use-submit.ts';
 
 /** An item of the list of fixes. It links an ended incident to the runbook that was found or drafted for it, and offers to draft one. */
 export function IncidentDraft({ incident }: { incident: Incident }): ReactNode {
@@ -23,7 +24,7 @@ export function IncidentDraft({ incident }: { incident: Incident }): ReactNode {
       return data === null && incident.status === 'escalated' && 10_000;
     },
   });
-  const request = useMutation({
+  const request = useSubmit({
     mutationFn: () => api.call('draft-runbook', { params: { incident: incident.id }, body: {} }),
     onSuccess: () => query.refetch(),
   });

@@ -1,7 +1,6 @@
 import Button from '@cloudscape-design/components/button';
 import Checkbox from '@cloudscape-design/components/checkbox';
 import SpaceBetween from '@cloudscape-design/components/space-between';
-import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useLocation } from 'wouter';
 import type { RunbookDetails } from '../../src/contracts/api/runbooks.ts';
@@ -10,15 +9,16 @@ import { useRefreshRunbooks } from '../api/runbooks.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { ErrorAlert, Section } from '../components/section.tsx';
 import { InlineText, Message, Paragraph, TextBlock } from '../components/untrusted-text.tsx';
+import { useSubmit } from '../forms/use-submit.ts';
 
 /** Lists the commands that a draft left out, with their passages. The selected ones become steps of a new version. */
 export function LeftOutSection({ details: { runbook, version } }: { details: RunbookDetails }): ReactNode {
   const canEdit = canApprove(useCurrentUser());
   const [, navigate] = useLocation();
   const refresh = useRefreshRunbooks();
-  const [base] = useState({ name: runbook.name, version: runbook.latestVersion });
+  const [base] = useState({ name: runbook.name, version: runbook.latestVersion, archived: runbook.archived ?? false });
   const [select, setSelect] = useState<number[]>([]);
-  const save = useMutation({
+  const save = useSubmit({
     mutationFn: () => api.call('save-runbook', { body: { source: version.source, base, select } }),
     onSuccess: async (saved) => {
       await refresh();

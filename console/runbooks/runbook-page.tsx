@@ -20,6 +20,7 @@ import { RouterLink } from '../components/router-link.tsx';
 import { QueryContent, Section } from '../components/section.tsx';
 import { InlineText, TextBlock } from '../components/untrusted-text.tsx';
 import { RunRunbookButton } from '../executions/run-button.tsx';
+import { useDialog } from '../forms/dialog-host.tsx';
 import { LeftOutSection } from './left-out.tsx';
 import { ProblemList, RunbookStatus, RunbookView } from './runbook-view.tsx';
 import { VersionDiff, VersionsTab } from './versions-tab.tsx';
@@ -112,7 +113,9 @@ type Change = keyof typeof changes;
 function Actions({ details }: { details: RunbookDetails }): ReactNode {
   const me = useCurrentUser();
   const [, navigate] = useLocation();
-  const [change, setChange] = useState<Change>();
+  const openDialog = useDialog();
+  const confirmChange = (change: Change) =>
+    openDialog((onClose) => <ChangeDialog change={change} details={details} onClose={onClose} />);
   const { name, active, archived, limitedTo } = details.runbook;
   const { version, source } = details.version;
   const hasErrors = details.problems.some(({ severity }) => severity === 'error');
@@ -127,7 +130,7 @@ function Actions({ details }: { details: RunbookDetails }): ReactNode {
     { id: 'archive', text: 'Archive', disabled: !canApprove(me) || archived === true },
   ];
   const select = (id: string) => {
-    if (id === 'share' || id === 'deactivate' || id === 'archive') setChange(id);
+    if (id === 'share' || id === 'deactivate' || id === 'archive') confirmChange(id);
     else download(`${name}.${id}`, id === 'md' ? details.markdown : source);
   };
   return (
@@ -142,12 +145,11 @@ function Actions({ details }: { details: RunbookDetails }): ReactNode {
           variant="primary"
           disabled={hasErrors || !isOwner(me)}
           disabledReason={hasErrors ? 'Correct the errors first.' : 'Only an owner can activate a runbook.'}
-          onClick={() => setChange('activate')}
+          onClick={() => confirmChange('activate')}
         >
           Activate version {version}
         </Button>
       )}
-      {change && <ChangeDialog change={change} details={details} onClose={() => setChange(undefined)} />}
     </SpaceBetween>
   );
 }

@@ -1,13 +1,21 @@
 import Button from '@cloudscape-design/components/button';
 import FormField from '@cloudscape-design/components/form-field';
-import { useMutation } from '@tanstack/react-query';
-import { type ReactNode, useState } from 'react';
+import { type ReactNode } from 'react';
 import { useLocation } from 'wouter';
 import { StoredManifest } from '../../src/contracts/probes/schedule.ts';
-import { api } from '../api/client.ts';
+import { ApiError, api, toApiError } from '../api/client.ts';
 import { useRefreshManifests } from '../api/services.ts';
 import { canApprove, isOwner, useCurrentUser } from '../app/session.ts';
-import { type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
+import {
+  confirm,
+  type DialogForm,
+  EditDialog,
+  type Field,
+  FormDialog,
+  type FormValues,
+} from '../components/form-dialog.tsx';
+import { useDialog } from '../forms/dialog-host.tsx';
+import { useSubmit } from '../forms/use-submit.ts';
 import { getRunPath } from './service-table.tsx';
 
 type Draft = Pick<StoredManifest, 'source' | 'intervalMinutes'>;
@@ -19,7 +27,7 @@ const example: Draft = {
 
 /** A button that shows the progress and the error of its request. */
 export function RequestButton({ request, children }: { request(): Promise<void>; children: string }): ReactNode {
-  const { mutate, isPending, error } = useMutation({ mutationFn: request });
+  const { mutate, isPending, error } = useSubmit({ mutationFn: request });
   return (
     <FormField errorText={error?.message}>
       <Button loading={isPending} onClick={() => mutate()}>
@@ -51,7 +59,7 @@ const listFields = ({ source, intervalMinutes }: Draft): Field[] => [
   {
     name: 'source',
     label: 'Manifest',
-    description: 'YAML or JSON. It replaces any manifest with the same name.',
+    description: 'YAML or JSON. Its name cannot be changed later.',
     initial: source,
     required: true,
     code: true,
@@ -68,35 +76,44 @@ const listFields = ({ source, intervalMinutes }: Draft): Field[] => [
   },
 ];
 
+const toBody = ({ source = '', interval }: FormValues) => ({
+  source,
+  intervalMinutes: interval ? Number(interval) : null,
+});
+
 /** Edits a manifest or, without a name, adds one. */
 export function EditButton({ manifest }: { manifest?: string }): ReactNode {
-  const [draft, setDraft] = useState<Draft>();
+  const openDialog = useDialog();
   const refresh = useRefreshManifests();
   if (!isOwner(useCurrentUser())) return null;
-  const open = async () => setDraft(manifest ? await api.call('get-manifest', { params: { manifest } }) : example);
-  const save = async ({ source = '', interval }: FormValues) => {
-    const body = { source, intervalMinutes: interval ? Number(interval) : null };
-    await api.call('save-manifest', { body });
-    await refresh();
-  };
-  return (
-    <>
-      <RequestButton request={open}>{manifest ? 'Edit' : 'Add manifest'}</RequestButton>
-      {draft && (
-        <FormDialog
-          title="Save manifest"
-          fields={listFields(draft)}
-          submit={save}
-          onClose={() => setDraft(undefined)}
-        />
-      )}
-    </>
-  );
+  const add = (values: FormValues) =>
+    api.call('save-manifest', { body: toBody(values), mustBeNew: true }).then(refresh);
+  async function load(name: string): Promise<DialogForm> {
+    const { body, etag } = await api.callWithEtag('get-manifest', { params: { manifest: name } });
+    function explainRenaming(error: unknown): never {
+      const { status, extra } = toApiError(error);
+      if (status !== 412 || extra.name === name) throw error;
+      throw new ApiError(400, `The name must stay ${name}`, 'To use another name, add a manifest and delete this one.');
+    }
+    return {
+      version: etag,
+      fields: listFields(body),
+      submit: (values) =>
+        api.call('save-manifest', { body: toBody(values), ifMatch: etag }).then(refresh, explainRenaming),
+    };
+  }
+  const dialog = (onClose: () => void) =>
+    manifest === undefined ? (
+      <FormDialog title="Save manifest" fields={listFields(example)} submit={add} onClose={onClose} />
+    ) : (
+      <EditDialog title="Save manifest" load={() => load(manifest)} onClose={onClose} />
+    );
+  return <Button onClick={() => openDialog(dialog)}>{manifest ? 'Edit' : 'Add manifest'}</Button>;
 }
 
 /** Deletes a manifest after a confirmation. */
 export function DeleteButton({ manifest }: { manifest: string }): ReactNode {
-  const [isOpen, setOpen] = useState(false);
+  const openDialog = useDialog();
   const [, navigate] = useLocation();
   const refresh = useRefreshManifests();
   if (!isOwner(useCurrentUser())) return null;
@@ -105,14 +122,6 @@ export function DeleteButton({ manifest }: { manifest: string }): ReactNode {
     navigate('/services');
     await refresh();
   };
-  return (
-    <>
-      <Button onClick={() => setOpen(true)}>Delete</Button>
-      {isOpen && (
-        <FormDialog title="Delete manifest" fields={[]} submit={remove} onClose={() => setOpen(false)}>
-          <p>This deletes the reports of {manifest} and resolves its alerts, even if services are still failing.</p>
-        </FormDialog>
-      )}
-    </>
-  );
+  const warning = `This deletes the reports of ${manifest} and resolves its alerts, even if services are still failing.`;
+  return <Button onClick={() => openDialog(confirm('Delete manifest', warning, remove))}>Delete</Button>;
 }

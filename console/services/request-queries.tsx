@@ -3,7 +3,7 @@ import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { useMutation } from '@tanstack/react-query';
-import { type ReactNode, useState } from 'react';
+import { type ReactNode } from 'react';
 import type { CounterPreview } from '../../src/contracts/probes/request-queries.ts';
 import { ProbeSettings, setRequestQueries, type VerifyEntry } from '../../src/contracts/probes/settings.ts';
 import type { RequestBody } from '../../src/shared/api/client.ts';
@@ -11,13 +11,13 @@ import { formatResource } from '../../src/views/common/resource.ts';
 import { describeCounts, describeMatch, listMatchedLabels } from '../../src/views/probes/request-queries.ts';
 import { api } from '../api/client.ts';
 import { useSetting } from '../api/queries.ts';
-import { useClusters } from '../api/tenancy.ts';
 import { canApprove, isOwner, useCurrentUser } from '../app/session.ts';
 import { type Columns, Rows } from '../components/data-table.tsx';
-import { type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
+import { type DialogForm, EditDialog, type Field, type FormValues } from '../components/form-dialog.tsx';
 import { ErrorAlert, QueryContent, Section } from '../components/section.tsx';
 import { InlineText, Message, TextBlock } from '../components/untrusted-text.tsx';
-import { useSaveSetting } from '../settings/save-setting.tsx';
+import { useDialog } from '../forms/dialog-host.tsx';
+import { requireValidDocument, type SettingVersion, useSettingVersions } from '../settings/save-setting.tsx';
 
 const title = 'Request queries';
 
@@ -36,10 +36,12 @@ const columns: Columns<VerifyEntry> = {
 /** Lists the queries that teams have given for their requests, and lets users try and change them. */
 export function RequestQuerySection(): ReactNode {
   const setting = useSetting('probes');
-  const [edited, setEdited] = useState<Partial<VerifyEntry>>();
+  const openDialog = useDialog();
+  const edit = (entry: Partial<VerifyEntry>) =>
+    openDialog((onClose) => <QueryDialog entry={entry} onClose={onClose} />);
   const mayPreview = canApprove(useCurrentUser());
   const renderOpen = (entry: VerifyEntry) => (
-    <Button wrapText={false} onClick={() => setEdited(entry)}>
+    <Button wrapText={false} onClick={() => edit(entry)}>
       Open
     </Button>
   );
@@ -47,40 +49,49 @@ export function RequestQuerySection(): ReactNode {
     <Section
       title={title}
       description="Mendgate verifies a fix by counting requests. If it does not recognize a workload's metrics, give it your own queries."
-      actions={mayPreview && <Button onClick={() => setEdited({})}>Check a workload</Button>}
+      actions={mayPreview && <Button onClick={() => edit({})}>Check a workload</Button>}
     >
       <QueryContent query={setting} label={title}>
-        {({ document, version }) => {
-          const settings = ProbeSettings.safeParse(document).data;
-          return (
-            <>
-              <Rows<VerifyEntry>
-                title={title}
-                items={settings?.verify.filter(({ requests }) => requests) ?? []}
-                empty="No workload has its own queries"
-                pageSize={10}
-                columns={mayPreview ? { ...columns, Actions: renderOpen } : columns}
-              />
-              {edited && settings && (
-                <QueryDialog entry={edited} saved={{ settings, version }} onClose={() => setEdited(undefined)} />
-              )}
-            </>
-          );
-        }}
+        {({ document }) => (
+          <Rows<VerifyEntry>
+            title={title}
+            items={ProbeSettings.safeParse(document).data?.verify.filter(({ requests }) => requests) ?? []}
+            empty="No workload has its own queries"
+            pageSize={10}
+            columns={mayPreview ? { ...columns, Actions: renderOpen } : columns}
+          />
+        )}
       </QueryContent>
     </Section>
   );
 }
 
-interface DialogProps {
-  entry: Partial<VerifyEntry>;
-  saved: { settings: ProbeSettings; version: number };
-  onClose(): void;
+function QueryDialog({ entry, onClose }: { entry: Partial<VerifyEntry>; onClose(): void }): ReactNode {
+  const versions = useSettingVersions('probes');
+  async function load(): Promise<DialogForm | undefined> {
+    const [setting, clusters] = await Promise.all([versions.load(), api.call('list-clusters')]);
+    const settings = ProbeSettings.parse(requireValidDocument(setting));
+    const identify = ({ cluster, target }: Partial<VerifyEntry>) => `${cluster} ${target && formatResource(target)}`;
+    const current = entry.target
+      ? settings.verify.find((other) => other.requests && identify(other) === identify(entry))
+      : entry;
+    return (
+      current &&
+      buildForm(
+        current,
+        clusters.items.map(({ id }) => id),
+        { ...setting, document: settings },
+      )
+    );
+  }
+  return <EditDialog title="Save queries" load={load} disabled={!isOwner(useCurrentUser())} onClose={onClose} />;
 }
 
-function QueryDialog({ entry, saved, onClose }: DialogProps): ReactNode {
-  const clusters = useClusters().data?.map(({ id }) => id) ?? [];
-  const save = useSaveSetting('probes', saved.version);
+function buildForm(
+  entry: Partial<VerifyEntry>,
+  clusters: string[],
+  setting: SettingVersion & { document: ProbeSettings },
+): DialogForm {
   const { target, requests } = entry;
   const listFields = (edits: FormValues): Field[] => {
     const { totalQuery, errorQuery } = { ...requests, ...edits };
@@ -116,21 +127,16 @@ function QueryDialog({ entry, saved, onClose }: DialogProps): ReactNode {
   });
   // A saved entry without a cluster applies to all of them, whichever one was previewed.
   const submit = (values: FormValues) =>
-    save.mutateAsync(
-      setRequestQueries(saved.settings, { ...toDraft(values), ...(target && { cluster: entry.cluster }) }),
+    setting.save(
+      setRequestQueries(setting.document, { ...toDraft(values), ...(target && { cluster: entry.cluster }) }),
     );
-  return (
-    <FormDialog
-      title="Save queries"
-      fields={listFields}
-      disabled={!isOwner(useCurrentUser())}
-      preview={(values) => <Preview key={JSON.stringify(values)} draft={toDraft(values)} />}
-      submit={submit}
-      onClose={onClose}
-    >
-      {target && <InlineText text={formatResource(target)} />}
-    </FormDialog>
-  );
+  return {
+    version: setting.version,
+    fields: listFields,
+    children: target && <InlineText text={formatResource(target)} />,
+    preview: (values) => <Preview key={JSON.stringify(values)} draft={toDraft(values)} />,
+    submit,
+  };
 }
 
 function Preview({ draft }: { draft: RequestBody<'preview-requests'> }): ReactNode {

@@ -50,14 +50,13 @@ export function LlmPage(): ReactNode {
 }
 
 function Budget(form: SettingForm<'llm'>): ReactNode {
-  const { perIncident, perDay } = form.document.budget;
   const { usd, tokens } = LlmSettings.shape.budget.shape.perDay.shape;
   return (
     <FieldSection
       form={form}
       title="Budget"
       description="When a limit is reached, incidents get the rule-based result. Days are in UTC."
-      fields={[
+      listFields={({ budget: { perIncident, perDay } }) => [
         numberField('incidentUsd', 'US dollars per incident', perIncident.usd, usd),
         numberField('dayUsd', 'US dollars per day', perDay.usd, usd),
         numberField('incidentTokens', 'Tokens per incident', perIncident.tokens, tokens),
@@ -74,12 +73,11 @@ function Budget(form: SettingForm<'llm'>): ReactNode {
 }
 
 function Uses(form: SettingForm<'llm'>): ReactNode {
-  const { tasks, sendLogs = true, projectsMayRead } = form.document;
   return (
     <FieldSection
       form={form}
       title="Tasks and data"
-      fields={[
+      listFields={({ tasks, sendLogs = true, projectsMayRead }) => [
         {
           name: 'tasks',
           label: 'Used to',
@@ -103,7 +101,7 @@ function Uses(form: SettingForm<'llm'>): ReactNode {
           choices: clusterResourceChoices,
         },
       ]}
-      toChanges={(values) => {
+      toChanges={(values, { tasks }) => {
         const toTask = (task: LlmTask) => [
           task,
           { ...tasks[task], enabled: splitChoices(values.tasks).includes(task) },

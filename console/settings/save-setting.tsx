@@ -1,33 +1,50 @@
 import Alert from '@cloudscape-design/components/alert';
-import { useMutation, useQueryClient } from '@tanstack/react-query';
+import { useQueryClient } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
-import type { SettingName } from '../../src/contracts/config/settings.ts';
+import type { RouteResponse } from '../../src/contracts/api/routes/registry.ts';
+import type { SettingName, SettingValue } from '../../src/contracts/config/settings.ts';
 import type { RequestBody } from '../../src/shared/api/client.ts';
-import { api } from '../api/client.ts';
+import { ApiError, api } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
 
-/** Saves a document as the successor of `version`. The server refuses it if that is no longer the latest. */
-export function useSaveSetting(name: SettingName, version: number) {
+/** One version of a setting, with the function that saves its successor. */
+export interface SettingVersion {
+  version: string;
+  document: object;
+  /** Set if this release cannot use the document. */
+  problem: string | undefined;
+  save(document: unknown): Promise<void>;
+}
+
+/** Returns functions that prepare a setting for an edit: `open` takes the version on the page, `load` the latest. */
+export function useSettingVersions(name: SettingName) {
   const client = useQueryClient();
   const { notify } = useNotifications();
-  return useMutation({
-    mutationFn: (document: unknown) =>
-      api.call('put-setting', {
-        params: { name },
-        // The replay of a draft has already pointed out its unknown names.
-        query: { allowUnknownNames: name === 'policy' ? 'true' : undefined },
-        ifMatch: `"${version}"`,
-        body: document as RequestBody<'put-setting'>,
-      }),
-    onSuccess: ({ version: saved, warnings }) =>
+  function open(setting: RouteResponse<'get-setting'>): SettingVersion {
+    const ifMatch = `"${setting.version}"`;
+    async function save(document: unknown): Promise<void> {
+      // The replay of a draft has already pointed out its unknown names.
+      const query = { allowUnknownNames: name === 'policy' ? 'true' : undefined } as const;
+      const { version, warnings } = await api
+        .call('put-setting', { params: { name }, query, ifMatch, body: document as RequestBody<'put-setting'> })
+        .finally(() => client.invalidateQueries({ queryKey: queryKeys.setting(name) }));
       notify({
         type: warnings ? 'warning' : 'success',
-        header: `Saved: ${name}, version ${saved}`,
+        header: `Saved: ${name}, version ${version}`,
         content: warnings?.join(' '),
-      }),
-    onSettled: () => client.invalidateQueries({ queryKey: queryKeys.setting(name) }),
-  });
+      });
+    }
+    const problem = 'problem' in setting ? setting.problem : undefined;
+    return { version: ifMatch, document: setting.document, problem, save };
+  }
+  return { open, load: async () => open(await api.call('get-setting', { params: { name } })) };
+}
+
+/** Returns the document of a version, or throws if only the JSON editor can repair it. */
+export function requireValidDocument<N extends SettingName>({ document, problem }: SettingVersion): SettingValue<N> {
+  if (problem !== undefined) throw new ApiError(422, problem, 'Correct the JSON of this setting first.');
+  return document as SettingValue<N>;
 }
 
 /** Reports a saved version that this release cannot use. */

@@ -1,21 +1,21 @@
-import Alert from '@cloudscape-design/components/alert';
 import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
 import FormField from '@cloudscape-design/components/form-field';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { json } from '@codemirror/lang-json';
-import { type ReactNode, useCallback, useState } from 'react';
+import { type ReactNode, useState } from 'react';
 import type * as z from 'zod';
 import type { Setting } from '../../src/contracts/api/settings.ts';
 import type { SettingName } from '../../src/contracts/config/settings.ts';
-import { toApiError } from '../api/client.ts';
 import { isOwner, useCurrentUser } from '../app/session.ts';
 import { CodeEditor, type EditorProblem } from '../components/code-editor.tsx';
-import { ErrorAlert } from '../components/section.tsx';
 import { TextBlock } from '../components/untrusted-text.tsx';
+import { FormProblem } from '../forms/form-problem.tsx';
+import { mergeJson } from '../forms/merge.ts';
+import { type FormDefinition, useForm } from '../forms/use-form.ts';
 import { locateProblem, validateSettingDraft } from '../view-models/setting-validation.ts';
 import { PolicyReplay, useIsReplaying } from './policy-replay.tsx';
-import { InvalidSettingAlert, useSaveSetting } from './save-setting.tsx';
+import { InvalidSettingAlert, type SettingVersion, useSettingVersions } from './save-setting.tsx';
 
 interface EditorProps {
   name: SettingName;
@@ -50,50 +50,49 @@ export function SettingEditor(props: EditorProps): ReactNode {
   );
 }
 
+const label = 'Document (JSON)';
+
+const toForm = ({ version, document, save }: SettingVersion): FormDefinition => ({
+  version,
+  fields: [{ name: 'json', label, initial: JSON.stringify(document, null, 2), code: true, merge: mergeJson }],
+  submit: ({ json: text = '' }) => save(JSON.parse(text)),
+});
+
 function DraftEditor({ name, setting, onClose }: EditorProps & { onClose(): void }): ReactNode {
-  const [base] = useState({ text: JSON.stringify(setting.document, null, 2), version: setting.version });
-  const [text, setText] = useState(base.text);
+  const versions = useSettingVersions(name);
+  const [opened] = useState(() => toForm(versions.open(setting)));
+  const form = useForm(opened, { reload: () => versions.load().then(toForm), onClose });
+  const { json: text = '' } = form.typed;
   const error = validateSettingDraft(name, text);
-  const validate = useCallback(
-    async (source: string): Promise<EditorProblem[]> => {
-      const message = validateSettingDraft(name, source);
-      return message === undefined ? [] : [{ severity: 'error', message, ...locateProblem(source, message) }];
-    },
-    [name],
-  );
+  async function validate(source: string): Promise<EditorProblem[]> {
+    const message = validateSettingDraft(name, source);
+    return message === undefined ? [] : [{ severity: 'error', message, ...locateProblem(source, message) }];
+  }
   const isReplaying = useIsReplaying();
-  const save = useSaveSetting(name, base.version);
-  const isStale = !save.isPending && base.version !== setting.version;
   return (
     <SpaceBetween size="s">
       <FormField description="JSON. Problems are marked as you type." errorText={error} stretch>
         <CodeEditor
-          label="Document (JSON)"
+          key={form.definition.version}
+          label={label}
           language={json}
-          initial={base.text}
-          onChange={setText}
+          initial={text}
+          onChange={(value) => form.edit({ json: value })}
           validate={validate}
         />
       </FormField>
-      {!error && text !== base.text && <PolicyReplay name={name} draft={JSON.parse(text)} />}
-      {isStale && (
-        <Alert type="warning" header="A newer version was saved">
-          Copy your changes, cancel, and apply them to the latest version.
-        </Alert>
-      )}
-      {save.error !== null && toApiError(save.error).status !== 412 && (
-        <ErrorAlert header="Failed to save the document" type="warning" error={save.error} />
-      )}
+      {!error && form.edits.json !== undefined && <PolicyReplay name={name} draft={JSON.parse(text)} />}
+      <FormProblem form={form} header="Failed to save the document" />
       <SpaceBetween direction="horizontal" size="xs">
         <Button
           variant="primary"
-          disabled={error !== undefined || isStale || isReplaying}
-          loading={save.isPending}
-          onClick={() => save.mutate(JSON.parse(text), { onSuccess: onClose })}
+          disabled={error !== undefined || isReplaying}
+          loading={form.isSaving}
+          onClick={form.submit}
         >
           Save as a new version
         </Button>
-        <Button variant="link" onClick={onClose}>
+        <Button variant="link" onClick={form.close}>
           Cancel
         </Button>
       </SpaceBetween>

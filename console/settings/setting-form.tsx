@@ -2,23 +2,23 @@ import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
 import Header from '@cloudscape-design/components/header';
 import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
-import { type ReactNode, useState } from 'react';
+import { type ReactNode } from 'react';
 import type { ZodNumber } from 'zod';
 import type { SettingName, SettingValue } from '../../src/contracts/config/settings.ts';
 import { useSetting } from '../api/queries.ts';
 import { useIsShown } from '../app/features.ts';
 import { isOwner, useCurrentUser } from '../app/session.ts';
-import { type Field, FormDialog, type FormValues, splitChoices } from '../components/form-dialog.tsx';
+import { type DialogForm, EditDialog, type Field, type FormValues, splitChoices } from '../components/form-dialog.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { QueryContent, Section } from '../components/section.tsx';
+import { type CreateDialog, useDialog } from '../forms/dialog-host.tsx';
 import { formatCount } from '../view-models/format.ts';
 import { validateNumber } from '../view-models/setting-forms.ts';
 import { PolicyReplay, useIsReplaying } from './policy-replay.tsx';
-import { InvalidSettingAlert, useSaveSetting } from './save-setting.tsx';
+import { InvalidSettingAlert, requireValidDocument, useSettingVersions } from './save-setting.tsx';
 
 /** A change to a part of a setting. */
 interface Edit {
-  title: string;
   note?: ReactNode;
   fields?: readonly Field[] | ((edits: FormValues) => readonly Field[]);
   /** Returns the top-level properties to replace. All others are kept, and the server validates the result. */
@@ -28,8 +28,12 @@ interface Edit {
 /** The saved version of a setting, for the parts of a page that show and edit it. */
 export interface SettingForm<N extends SettingName> {
   document: SettingValue<N>;
-  /** Returns the dialog of an edit, or false if the user cannot change settings. */
-  edit(edit: Edit): ((onClose: () => void) => ReactNode) | false;
+  /**
+   * Returns the dialog of an edit, or false if the user cannot change settings.
+   *
+   * @param prepare - Returns the edit for the latest document, or undefined if its subject has been removed.
+   */
+  edit(title: string, prepare: (document: SettingValue<N>) => Edit | undefined): CreateDialog | false;
   refetch(): unknown;
 }
 
@@ -73,8 +77,8 @@ export function SettingContent<N extends SettingName>(props: Pick<PageProps<N>, 
     <QueryContent query={query} label={`The ${name} setting`} lines={8}>
       {(body) => {
         if ('problem' in body) return <InvalidSettingAlert problem={body.problem} />;
-        const edit = (change: Edit) =>
-          canEdit && ((onClose: () => void) => <EditDialog {...change} name={name} saved={body} onClose={onClose} />);
+        const edit: SettingForm<N>['edit'] = (title, prepare) =>
+          canEdit && ((onClose) => <SettingDialog {...{ name, title, prepare, onClose }} />);
         const form = { document: body.document as SettingValue<N>, edit, refetch: query.refetch };
         return <div className="mg-stack">{children(form)}</div>;
       }}
@@ -82,50 +86,60 @@ export function SettingContent<N extends SettingName>(props: Pick<PageProps<N>, 
   );
 }
 
-function EditDialog(
-  props: Edit & { name: SettingName; saved: { version: number; document: object }; onClose(): void },
-): ReactNode {
-  // The edit applies to the version that the user saw, so the server refuses it if a newer one exists.
-  const [{ name, saved, title, note, fields = [], toChanges }] = useState(props);
-  const save = useSaveSetting(name, saved.version);
-  const toDocument = (values: FormValues) => ({ ...saved.document, ...toChanges(values) });
-  return (
-    <FormDialog
-      title={title}
-      fields={fields}
-      disabled={useIsReplaying()}
-      preview={(values) => <PolicyReplay name={name} draft={toDocument(values)} />}
-      submit={(values) => save.mutateAsync(toDocument(values))}
-      onClose={props.onClose}
-    >
-      {note}
-    </FormDialog>
-  );
+interface DialogProps<N extends SettingName> {
+  name: N;
+  title: string;
+  prepare(document: SettingValue<N>): Edit | undefined;
+  onClose(): void;
 }
 
-interface SectionProps extends Omit<Edit, 'fields' | 'note'> {
-  form: Pick<SettingForm<SettingName>, 'edit'>;
+function SettingDialog<N extends SettingName>({ name, title, prepare, onClose }: DialogProps<N>): ReactNode {
+  const versions = useSettingVersions(name);
+  async function load(): Promise<DialogForm | undefined> {
+    const setting = await versions.load();
+    const edit = prepare(requireValidDocument<N>(setting));
+    if (edit === undefined) return undefined;
+    const toDocument = (values: FormValues) => ({ ...setting.document, ...edit.toChanges(values) });
+    return {
+      version: setting.version,
+      fields: edit.fields ?? [],
+      children: edit.note,
+      preview: (values) => <PolicyReplay name={name} draft={toDocument(values)} />,
+      submit: (values) => setting.save(toDocument(values)),
+    };
+  }
+  return <EditDialog title={title} load={load} disabled={useIsReplaying()} onClose={onClose} />;
+}
+
+interface SectionProps<N extends SettingName> {
+  form: SettingForm<N>;
+  title: string;
   description?: string;
-  fields: readonly Field[];
+  listFields(document: SettingValue<N>): readonly Field[];
+  /** Returns the top-level properties to replace. */
+  toChanges(values: FormValues, document: SettingValue<N>): object;
 }
 
 /** Shows the saved values of some fields, with a button to edit them. */
-export function FieldSection({ form, title, description, fields, toChanges }: SectionProps): ReactNode {
-  const [isOpen, setOpen] = useState(false);
-  const dialog = form.edit({ title: `Save ${title.toLowerCase()}`, fields, toChanges });
+export function FieldSection<N extends SettingName>(props: SectionProps<N>): ReactNode {
+  const { form, title, description, listFields, toChanges } = props;
+  const openDialog = useDialog();
+  const dialog = form.edit(`Save ${title.toLowerCase()}`, (document) => ({
+    fields: listFields(document),
+    toChanges: (values) => toChanges(values, document),
+  }));
   const button = dialog && (
-    <Button ariaLabel={`Edit ${title.toLowerCase()}`} onClick={() => setOpen(true)}>
+    <Button ariaLabel={`Edit ${title.toLowerCase()}`} onClick={() => openDialog(dialog)}>
       Edit
     </Button>
   );
   const isShown = useIsShown();
-  const items = fields
+  const items = listFields(form.document)
     .filter(({ feature }) => isShown(feature))
     .map((field) => ({ label: field.label, value: formatValue(field) }));
   return (
     <Section title={title} description={description} actions={button}>
       <KeyValuePairs columns={Math.min(4, items.length)} minColumnWidth={items.length > 2 ? 140 : 260} items={items} />
-      {isOpen && dialog ? dialog(() => setOpen(false)) : null}
     </Section>
   );
 }

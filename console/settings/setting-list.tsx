@@ -1,12 +1,12 @@
 import type { ReactNode } from 'react';
-import type { SettingName } from '../../src/contracts/config/settings.ts';
+import type { SettingName, SettingValue } from '../../src/contracts/config/settings.ts';
 import type { Columns } from '../components/data-table.tsx';
 import type { Field, FormValues } from '../components/form-dialog.tsx';
 import { ResourceTable } from '../components/resource-table.tsx';
 import type { SettingForm } from './setting-form.tsx';
 
-interface Props<T> {
-  form: Omit<SettingForm<SettingName>, 'document'>;
+interface Props<N extends SettingName, T> {
+  form: SettingForm<N>;
   title: string;
   description: string;
   /** Shown above the table. */
@@ -16,12 +16,12 @@ interface Props<T> {
   /** Collapses the list while it is empty. */
   isOptional?: boolean;
   noun: string;
-  items: readonly T[];
+  listItems(document: SettingValue<N>): readonly T[];
   columns: Columns<T>;
   getName(item: T): string;
-  listFields(item: T | undefined, edits: FormValues): readonly Field[];
+  listFields(item: T | undefined, edits: FormValues, document: SettingValue<N>): readonly Field[];
   /** Builds a new item, or the one that replaces `edited`. */
-  toItem(values: FormValues, edited: T | undefined): T;
+  toItem(values: FormValues, edited: T | undefined, document: SettingValue<N>): T;
   /** Inserts a new or edited item among the others. By default, an edited item stays and a new one is last. */
   place?(others: readonly T[], item: T, values: FormValues, index: number | undefined): T[];
   toChanges(items: readonly T[]): object;
@@ -30,30 +30,39 @@ interface Props<T> {
 }
 
 /** Shows a list in a setting, with dialogs to add, edit and remove an item. */
-export function SettingList<T>(props: Props<T>): ReactNode {
-  const { form, noun, note, items, getName, listFields, toItem, toChanges, place = keepPlace } = props;
-  const without = (item: T | undefined) => items.filter((other) => other !== item);
-  const editItem = (title: string, item?: T) =>
-    form.edit({
-      title,
-      note,
-      fields: (edits) => listFields(item, edits),
-      toChanges: (values) => toChanges(place(without(item), toItem(values, item), values, item && items.indexOf(item))),
+export function SettingList<N extends SettingName, T extends object>(props: Props<N, T>): ReactNode {
+  const { form, noun, note, listItems, getName, listFields, toItem, toChanges, place = keepPlace } = props;
+  /** Finds a listed item in the latest document. Two items can have the same name, so an equal one is preferred. */
+  function locate(document: SettingValue<N>, listed: T | undefined) {
+    const items = listItems(document);
+    const item =
+      listed &&
+      (items.find((other) => JSON.stringify(other) === JSON.stringify(listed)) ??
+        items.find((other) => getName(other) === getName(listed)));
+    return { item, index: item && items.indexOf(item), others: items.filter((other) => other !== item) };
+  }
+  const editItem = (title: string, listed?: T) =>
+    form.edit(title, (document) => {
+      const { item, index, others } = locate(document, listed);
+      if (listed && !item) return undefined;
+      return {
+        note,
+        fields: (edits) => listFields(item, edits, document),
+        toChanges: (values) => toChanges(place(others, toItem(values, item, document), values, index)),
+      };
+    });
+  const removeItem = (listed: T) =>
+    form.edit(`Remove ${noun}`, (document) => {
+      const { item, others } = locate(document, listed);
+      return item ? { note: `${getName(item)} will no longer apply.`, toChanges: () => toChanges(others) } : undefined;
     });
   return (
     <ResourceTable
       {...props}
       empty={`No ${noun}s`}
-      query={{ data: items, error: null, refetch: form.refetch }}
+      query={{ data: listItems(form.document), error: null, refetch: form.refetch }}
       create={{ [`Add ${noun}`]: editItem(`Add ${noun}`) }}
-      edit={(item) => ({
-        Edit: editItem(`Save ${noun}`, item),
-        Remove: form.edit({
-          title: `Remove ${noun}`,
-          note: `${getName(item)} will no longer apply.`,
-          toChanges: () => toChanges(without(item)),
-        }),
-      })}
+      edit={(item) => ({ Edit: editItem(`Save ${noun}`, item), Remove: removeItem(item) })}
     />
   );
 }

@@ -4,7 +4,7 @@ import Button from '@cloudscape-design/components/button';
 import Header from '@cloudscape-design/components/header';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import TextFilter from '@cloudscape-design/components/text-filter';
-import { useInfiniteQuery, useMutation, useQuery } from '@tanstack/react-query';
+import { useInfiniteQuery, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import type { Silence, SuppressedAlert } from '../../src/contracts/alerts/suppression.ts';
 import { formatSelection } from '../../src/views/alerts/suppression.ts';
@@ -18,13 +18,15 @@ import { RouterLink } from '../components/router-link.tsx';
 import { EmptyState, LoadMore, QueryContent, Section } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
+import { useDialog } from '../forms/dialog-host.tsx';
+import { useSubmit } from '../forms/use-submit.ts';
 import { pluralize } from '../view-models/format.ts';
 import { SilenceDialog } from './silence-dialog.tsx';
 
 /** Manages silences and lists the alerts that did not open an incident. */
 export function SilencesPage(): ReactNode {
   const canEdit = canApprove(useCurrentUser());
-  const [isCreating, setCreating] = useState(false);
+  const openDialog = useDialog();
   const silences = useQuery({
     queryKey: queryKeys.silences,
     queryFn: async ({ signal }) => (await api.call('list-silences', { signal })).items,
@@ -43,7 +45,11 @@ export function SilencesPage(): ReactNode {
             .
           </>
         }
-        actions={canEdit && <Button onClick={() => setCreating(true)}>Create silence</Button>}
+        actions={
+          canEdit && (
+            <Button onClick={() => openDialog((onClose) => <SilenceDialog onClose={onClose} />)}>Create silence</Button>
+          )
+        }
       >
         Silences
       </Header>
@@ -65,7 +71,6 @@ export function SilencesPage(): ReactNode {
         </QueryContent>
       </Section>
       <SuppressedAlerts />
-      {isCreating && <SilenceDialog onClose={() => setCreating(false)} />}
     </SpaceBetween>
   );
 }
@@ -73,7 +78,7 @@ export function SilencesPage(): ReactNode {
 function SilenceItem({ silence, onExpired }: { silence: Silence; onExpired(): unknown }): ReactNode {
   const canEdit = canApprove(useCurrentUser());
   const { notifyError } = useNotifications();
-  const expire = useMutation({
+  const expire = useSubmit({
     mutationFn: () => api.call('expire-silence', { params: { silence: silence.id } }),
     onSuccess: onExpired,
     onError: (error) => notifyError('Failed to expire the silence', error),

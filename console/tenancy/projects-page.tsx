@@ -1,22 +1,32 @@
-import { useQuery } from '@tanstack/react-query';
-import { type ReactNode, useId, useState } from 'react';
+import { type ReactNode, useState } from 'react';
 import { type Project, parseScopes } from '../../src/contracts/tenancy/project.ts';
 import type { Tenant } from '../../src/contracts/tenancy/tenant.ts';
-import type { HttpResult } from '../../src/shared/api/client.ts';
 import { formatScope } from '../../src/views/tenancy/project.ts';
 import { api, toApiError } from '../api/client.ts';
 import { useProjects, useTenants } from '../api/tenancy.ts';
 import { isOwner, useCurrentUser } from '../app/session.ts';
-import { confirm, type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
+import {
+  confirm,
+  type DialogForm,
+  EditDialog,
+  type Field,
+  FormDialog,
+  type FormValues,
+  splitList,
+} from '../components/form-dialog.tsx';
 import { ResourceTable } from '../components/resource-table.tsx';
 import { type NewSecret, SecretAlert } from '../components/secret-alert.tsx';
-import { LoadError } from '../components/section.tsx';
 
-const splitWords = (text = ''): string[] => text.split(/\s+/).filter(Boolean);
+/** Splits at white space, except for that around a comma or an equals sign. */
+const splitScopes = (text = ''): string[] =>
+  text
+    .replace(/ *([,=]) */g, '$1')
+    .split(/,?\s+|,$/)
+    .filter(Boolean);
 const nameField: Field = { name: 'id', label: 'Name', required: true };
 const ownerFields: Field[] = [
-  { name: 'owner', label: 'User ID of the first owner', required: true },
-  { name: 'email', label: 'Email address of the owner' },
+  { name: 'owner', path: 'owner.id', label: 'User ID of the first owner', required: true },
+  { name: 'email', path: 'owner.email', label: 'Email address of the owner' },
 ];
 
 const getProjectFields = (project?: Project): Field[] => [
@@ -38,8 +48,8 @@ const getProjectFields = (project?: Project): Field[] => [
 ];
 const toProjectBody = ({ scopes, connections, ...rest }: FormValues) => ({
   ...rest,
-  scopes: splitWords(scopes).flatMap(parseScopes),
-  connections: splitWords(connections),
+  scopes: splitScopes(scopes).flatMap(parseScopes),
+  connections: splitList(connections) ?? [],
 });
 
 const getTenantFields = (tenant?: Tenant): Field[] => [
@@ -51,7 +61,27 @@ const getTenantFields = (tenant?: Tenant): Field[] => [
     initial: tenant?.clusters.join('\n'),
   },
 ];
-const toTenantBody = ({ clusters }: FormValues) => ({ clusters: splitWords(clusters) });
+const toTenantBody = ({ clusters }: FormValues) => ({ clusters: splitList(clusters) ?? [] });
+
+async function loadProjectForm(project: string): Promise<DialogForm> {
+  const params = { project };
+  const { body, etag } = await api.callWithEtag('get-project', { params });
+  return {
+    version: etag,
+    fields: getProjectFields(body),
+    submit: (values) => api.call('update-project', { params, body: toProjectBody(values), ifMatch: etag }),
+  };
+}
+
+async function loadTenantForm(tenant: string): Promise<DialogForm> {
+  const params = { tenant };
+  const { body, etag } = await api.callWithEtag('get-tenant', { params });
+  return {
+    version: etag,
+    fields: getTenantFields(body),
+    submit: (values) => api.call('update-tenant', { params, body: toTenantBody(values), ifMatch: etag }),
+  };
+}
 
 async function setSuspended(tenant: string, suspended: boolean) {
   const { body, etag = '' } = await api.callWithEtag('get-tenant', { params: { tenant } });
@@ -95,15 +125,7 @@ export function ProjectsPage(): ReactNode {
           Edit:
             canEdit &&
             ((onClose) => (
-              <EditDialog
-                id={project}
-                load={() => api.callWithEtag('get-project', { params: { project } })}
-                save={(values, ifMatch) =>
-                  api.call('update-project', { params: { project }, body: toProjectBody(values), ifMatch })
-                }
-                getFields={getProjectFields}
-                onClose={onClose}
-              />
+              <EditDialog title={`Update ${project}`} load={() => loadProjectForm(project)} onClose={onClose} />
             )),
           Delete:
             canEdit &&
@@ -149,15 +171,7 @@ function Tenants(): ReactNode {
       }}
       edit={({ id: tenant, suspended }) => ({
         Edit: (onClose) => (
-          <EditDialog
-            id={tenant}
-            load={() => api.callWithEtag('get-tenant', { params: { tenant } })}
-            save={(values, ifMatch) =>
-              api.call('update-tenant', { params: { tenant }, body: toTenantBody(values), ifMatch })
-            }
-            getFields={getTenantFields}
-            onClose={onClose}
-          />
+          <EditDialog title={`Update ${tenant}`} load={() => loadTenantForm(tenant)} onClose={onClose} />
         ),
         Suspend:
           !suspended &&
@@ -172,33 +186,6 @@ function Tenants(): ReactNode {
             setSuspended(tenant, false),
           ),
       })}
-    />
-  );
-}
-
-interface EditDialogProps<T> {
-  id: string;
-  load(): Promise<HttpResult<T>>;
-  save(values: FormValues, etag: string): Promise<unknown>;
-  getFields(item: T): Field[];
-  onClose(): void;
-}
-
-/** Loads the current version for editing, so that saving cannot overwrite someone else's change. */
-function EditDialog<T>({ id, load, save, getFields, onClose }: EditDialogProps<T>): ReactNode {
-  const { data, error, refetch } = useQuery({
-    queryKey: ['edit', id, useId()],
-    queryFn: load,
-    gcTime: 0,
-    staleTime: Infinity,
-  });
-  if (data === undefined) return error && <LoadError label={id} error={error} retry={() => void refetch()} />;
-  return (
-    <FormDialog
-      title={`Update ${id}`}
-      fields={getFields(data.body)}
-      submit={(values) => save(values, data.etag ?? '')}
-      onClose={onClose}
     />
   );
 }

@@ -29,7 +29,7 @@ export function locateProblem(text: string, message: string): { line: number; co
       if (type.isError) offset ??= from;
     },
   });
-  const [, path = '', unknownKey = ''] = /^([^:]*): (?:Unrecognized keys?: "(.*?)")?/.exec(message) ?? [];
+  const [, path = '', unknownKey = ''] = /^([^:]*): (?:has the unknown fields? "(.*?)")?/.exec(message) ?? [];
   let node = tree.topNode.firstChild ?? tree.topNode;
   for (const key of [...path.split('.'), unknownKey]) node = findChild(text, node, key) ?? node;
   const lines = text.slice(0, offset ?? node.from).split('\n');

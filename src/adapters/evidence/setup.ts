@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
-import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
+import { MendgateError, toInputError } from '../../contracts/common/errors.ts';
 import {
   type EvidenceSourceType,
   formatOptionValue,
@@ -48,7 +48,7 @@ export function parseStoredConfig(input: StoredSource['config']): EvidenceConfig
   const parsed = source.config.safeParse(input);
   if (parsed.success) return parsed.data as EvidenceConfig;
   const names = describeType(source).options.map(({ name }) => name);
-  throw new MendgateError('InvalidInput', formatIssues(parsed.error), `The options are ${names.join(', ') || 'none'}.`);
+  throw toInputError(parsed.error, `The options are ${names.join(', ') || 'none'}.`);
 }
 
 /**

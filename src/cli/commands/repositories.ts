@@ -49,7 +49,9 @@ export const setRepositoryCommand = defineCommand({
     'integrations set repository deploy https://gitlab.com/acme/deploy --token-file - --map cluster=prod,namespace=shop,path=shop',
   ],
   async run({ client, args: { id, url } }, options: RepositoryOptions) {
-    const stored = (await client.call('list-repositories')).items.find((item) => item.id === id);
+    const params = { repository: id };
+    const exists = (await client.call('list-repositories')).items.some((item) => item.id === id);
+    const { body: stored, etag } = exists ? await client.callWithEtag('get-repository', { params }) : {};
     const provider = options.provider ?? stored?.provider ?? inferProvider(url);
     if (provider === undefined)
       throw new MendgateError(
@@ -79,7 +81,9 @@ export const setRepositoryCommand = defineCommand({
       mappings: options.map?.map(parseMapping),
     };
     return client.call('connect-repository', {
-      params: { repository: id },
+      params,
+      ifMatch: etag,
+      mustBeNew: !exists,
       body: request as RequestBody<'connect-repository'>,
     });
   },

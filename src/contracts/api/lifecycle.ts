@@ -4,7 +4,7 @@ import { Selection, Silence, SuppressedAlert } from '../alerts/suppression.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { ZonedWeeklyWindow } from '../common/weekly.ts';
 import { StopVerificationRequest } from '../incidents/control.ts';
-import { Incident, TriageCorrection } from '../incidents/incident.ts';
+import { Incident, Triage, TriageCorrection } from '../incidents/incident.ts';
 import { StatusName } from '../incidents/lifecycle.ts';
 import { ProjectId } from '../tenancy/project.ts';
 import { PageQuery, pageSchema } from './common.ts';
@@ -56,6 +56,8 @@ nameSchema({ IncidentCommand }, 'An operation on an incident.');
 /** Corrects an incident's triage. An empty `triage` confirms it. `band` overrides the policy band of the next plans. */
 export const TriageFeedback = z.strictObject({
   triage: TriageCorrection,
+  /** The triage that the user reviewed. If it is set, the request is refused once the triage differs. */
+  base: Triage.optional(),
   band: z.string().min(1).max(100).optional(),
   notes: Note.optional(),
 });
@@ -204,6 +206,6 @@ export const overrideRoutes = defineRoutes('overrides', ['clock', 'store', 'sett
     body: TriageFeedback,
     idempotency: 'response',
     response: Incident,
-    errors: ['NotFound', 'Conflict'],
+    errors: ['NotFound', 'Conflict', 'PreconditionFailed'],
   },
 });

@@ -47,8 +47,13 @@ nameSchema({ RunbookValidation }, 'The problems of a runbook.');
 /** Saves YAML as the next version of the runbook that it names. */
 export const SaveRunbookRequest = z.strictObject({
   ...RunbookSource.shape,
-  /** The runbook and its latest version when editing began. If set, any other name must be unused. */
-  base: z.strictObject({ name: z.string().max(100), version: z.int().min(0) }).optional(),
+  /**
+   * The runbook and its latest version when editing began. If set, any other name must be unused.
+   * With `archived: false`, a runbook that was archived since then is not restored.
+   */
+  base: z
+    .strictObject({ name: z.string().max(100), version: z.int().min(0), archived: z.boolean().optional() })
+    .optional(),
   comment: z.string().max(500).optional(),
   /** The numbers of the entries of `leftOut` that become steps. */
   select: Positions.optional(),

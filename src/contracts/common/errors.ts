@@ -1,5 +1,9 @@
 import * as z from 'zod';
+import { describeIssue } from './issue-messages.ts';
 import { nameSchema } from './schema-names.ts';
+
+// Every program that reports an error loads this module.
+z.config({ customError: describeIssue });
 
 /**
  * Maps each error code to its HTTP status, whether a retry can succeed, and the CLI exit code (1 negative result, 2
@@ -108,9 +112,20 @@ export function toMendgateError(thrown: unknown): MendgateError {
   );
 }
 
+/** The `issues` of an `InvalidInput` problem document, with which a form shows each message at its field. */
+export const FieldIssues = z.array(z.object({ path: z.array(z.string()), message: z.string() }));
+
+/** Lists the first five validation issues. */
+export const listIssues = (error: z.ZodError): z.infer<typeof FieldIssues> =>
+  error.issues.slice(0, 5).map(({ path, message }) => ({ path: path.map(String), message }));
+
+/** Converts the issues of a user's input to an `InvalidInput` error. */
+export const toInputError = (error: z.ZodError, hint: string): MendgateError =>
+  new MendgateError('InvalidInput', formatIssues(error), hint, { issues: listIssues(error) });
+
 /** Formats the first five validation issues as `field: message`, followed by the number of remaining issues. */
 export function formatIssues(error: z.ZodError): string {
-  const messages = error.issues.slice(0, 5).map((issue) => `${issue.path.join('.') || '(root)'}: ${issue.message}`);
+  const messages = listIssues(error).map((issue) => `${issue.path.join('.') || '(root)'}: ${issue.message}`);
   const remaining = error.issues.length - messages.length;
   return messages.join('; ') + (remaining > 0 ? `; and ${remaining} more` : '');
 }

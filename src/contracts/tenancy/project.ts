@@ -100,6 +100,7 @@ export const isInScope = ({ projects }: AccessScope, limit: readonly string[] | 
 
 /** Reads `CLUSTER` or `CLUSTER=NAMESPACE,...`. The server validates the result. */
 export function parseScopes(text: string): ProjectScope[] {
-  const [cluster = '', namespaces] = text.split(/=(.*)/);
-  return namespaces?.split(',').map((namespace) => ({ cluster, namespace })) ?? [{ cluster }];
+  const [cluster = '', namespaces] = text.split(/=(.*)/).map((part) => part.trim());
+  if (namespaces === undefined) return cluster.split(',').map((id) => ({ cluster: id.trim() }));
+  return namespaces.split(',').map((namespace) => ({ cluster, namespace: namespace.trim() }));
 }

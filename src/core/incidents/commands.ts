@@ -14,6 +14,7 @@ import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { queueAnnouncement } from '../platform/store/outbox.ts';
 import { loadItem, loadItems } from '../platform/store/read.ts';
 import { type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
+import { assertVersion } from '../platform/store/versions.ts';
 import { buildEscalation, updateEscalationMarker } from './escalation.ts';
 import {
   buildClosing,
@@ -152,13 +153,15 @@ export async function buildTriageFeedback(
   feedback: TriageFeedback & { bandOverride?: BandOverride | undefined },
   origin: Origin,
 ): Promise<Transition> {
-  const { id, status, review, triage: before } = stored.value;
+  const { tenant, id, status, review, triage: before } = stored.value;
   if (before === undefined)
     throw new MendgateError(
       'Conflict',
       `incident ${id} has not been triaged`,
       'Wait for the triage, or close the incident.',
     );
+  const record = { tenant, incident: id, type: 'the triage of incident', name: id, etag: hashJson(before) } as const;
+  await assertVersion(store, { ifMatch: feedback.base && hashJson(feedback.base) }, record);
   const edit = cleanCorrection(feedback.triage);
   const after = { ...before, ...edit };
   const corrected = withChanges(stored, { triage: after, correction: { ...stored.value.correction, ...edit } });

@@ -15,8 +15,8 @@ import { handleSlackEvent } from '../notifications/channels/slack-questions.ts';
 import { assertProjects } from '../platform/access/tenancy/projects.ts';
 import { parseUntrustedJson } from '../platform/common/parse-json.ts';
 import type { Ports } from '../platform/ports/ports.ts';
-import { parseChange, withEtag } from './connections.ts';
-import { type ApiRequest, type BodyReader, defineHandlers, ok } from './handler.ts';
+import { parseChange } from './connections.ts';
+import { type ApiRequest, type BodyReader, defineHandlers, ok, okWithEtag } from './handler.ts';
 
 const payloadLimits = { bytes: 256 * 1024, depth: 32, nodes: 10_000 };
 
@@ -27,11 +27,13 @@ export const channelHandlers = defineHandlers('channels', {
     return ok({ items: await Promise.all(channels.map((channel) => loadChannelStatus(store, channel))) });
   },
   'get-channel': async ({ store }, request) =>
-    withEtag((await requireChannel(store, parseChange(request, 'channel', 'NotFound'))).value),
+    okWithEtag(await requireChannel(store, parseChange(request, 'channel', 'NotFound'))),
   'put-channel': async (ports, request) => {
     const spec = request.body;
     await assertProjects(ports.store, request.user, spec.projects);
-    return withEtag(await putChannel(ports, parseChange(request, 'channel', 'InvalidInput'), spec));
+    const change = parseChange(request, 'channel', 'InvalidInput');
+    await putChannel(ports, change, spec);
+    return okWithEtag(await requireChannel(ports.store, change));
   },
   'delete-channel': async (ports, request) =>
     ok(await deleteChannel(ports, parseChange(request, 'channel', 'NotFound'))),

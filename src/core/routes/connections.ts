@@ -13,10 +13,7 @@ import {
   requireCredential,
 } from '../platform/access/connections/connections.ts';
 import { redactText } from '../platform/common/redaction.ts';
-import { assertIfMatch, defineHandlers, hashToEtag, ok, type UserRequest } from './handler.ts';
-
-/** Builds a 200 response with the ETag that `parseChange` checks. */
-export const withEtag = <T extends object>(item: T) => ({ ...ok(item), headers: { etag: hashToEtag(item) } });
+import { defineHandlers, ok, okWithEtag, type UserRequest } from './handler.ts';
 
 /** Reads who changes which named item. `code` is the error for an invalid name. */
 export function parseChange<Param extends string>(
@@ -26,8 +23,7 @@ export function parseChange<Param extends string>(
 ): Change {
   const { tenant, id } = request.user;
   const name = Name.safeParse(request.params[param]).data;
-  const assertCurrent = (current: object | undefined) => assertIfMatch(request, hashToEtag(current), 'optional');
-  if (name !== undefined) return { tenant, by: { kind: 'user', id }, name, assertCurrent };
+  if (name !== undefined) return { tenant, by: { kind: 'user', id }, name, precondition: request.precondition };
   throw new MendgateError(code, 'the name is not valid', 'Use 1 to 63 lowercase letters, digits, - or _.');
 }
 
@@ -36,10 +32,13 @@ export const connectionHandlers = defineHandlers('connections', {
   'list-connections': async ({ store }, { user }) => ok({ items: await listConnections(store, user.tenant) }),
   'get-connection': async ({ store }, request) => {
     const { tenant, name } = parseChange(request, 'connection', 'NotFound');
-    return withEtag((await requireConnection(store, tenant, name)).value);
+    return okWithEtag(await requireConnection(store, tenant, name));
   },
-  'put-connection': async (ports, request) =>
-    withEtag(await putConnection(ports, parseChange(request, 'connection', 'InvalidInput'), request.body)),
+  'put-connection': async (ports, request) => {
+    const change = parseChange(request, 'connection', 'InvalidInput');
+    await putConnection(ports, change, request.body);
+    return okWithEtag(await requireConnection(ports.store, change.tenant, change.name));
+  },
   'delete-connection': async (ports, request) =>
     ok(await deleteConnection(ports, parseChange(request, 'connection', 'NotFound'))),
   'test-connection': async ({ store, connectionTester }, request) => {
@@ -51,10 +50,13 @@ export const connectionHandlers = defineHandlers('connections', {
   'list-credentials': async ({ store }, { user }) => ok({ items: await listCredentials(store, user.tenant) }),
   'get-credential': async ({ store }, request) => {
     const { tenant, name } = parseChange(request, 'credential', 'NotFound');
-    return withEtag((await requireCredential(store, tenant, name)).value);
+    return okWithEtag(await requireCredential(store, tenant, name));
   },
-  'put-credential': async (ports, request) =>
-    withEtag(await putCredential(ports, parseChange(request, 'credential', 'InvalidInput'), request.body)),
+  'put-credential': async (ports, request) => {
+    const change = parseChange(request, 'credential', 'InvalidInput');
+    await putCredential(ports, change, request.body);
+    return okWithEtag(await requireCredential(ports.store, change.tenant, change.name));
+  },
   'delete-credential': async (ports, request) =>
     ok(await deleteCredential(ports, parseChange(request, 'credential', 'NotFound'))),
 });

@@ -8,8 +8,8 @@ import {
 import { testSource } from '../platform/access/evidence-sources/test-source.ts';
 import { listConnectedClusters } from '../platform/access/tenancy/clusters.ts';
 import { listProjects } from '../platform/access/tenancy/projects.ts';
-import { parseChange, withEtag } from './connections.ts';
-import { defineHandlers, ok } from './handler.ts';
+import { parseChange } from './connections.ts';
+import { defineHandlers, ok, okWithEtag } from './handler.ts';
 
 /** Handlers for stored evidence sources. None of them can read a credential. */
 export const evidenceSourceHandlers = defineHandlers('evidence-sources', {
@@ -17,10 +17,13 @@ export const evidenceSourceHandlers = defineHandlers('evidence-sources', {
     ok({ items: await listStoredSources(store, user.tenant), types: evidenceSetup.listTypes() }),
   'get-evidence-source': async ({ store }, request) => {
     const { tenant, name } = parseChange(request, 'source', 'NotFound');
-    return withEtag((await requireStoredSource(store, tenant, name)).value);
+    return okWithEtag(await requireStoredSource(store, tenant, name));
   },
-  'put-evidence-source': async (ports, request) =>
-    withEtag(await putStoredSource(ports, parseChange(request, 'source', 'InvalidInput'), request.body)),
+  'put-evidence-source': async (ports, request) => {
+    const change = parseChange(request, 'source', 'InvalidInput');
+    await putStoredSource(ports, change, request.body);
+    return okWithEtag(await requireStoredSource(ports.store, change.tenant, change.name));
+  },
   'delete-evidence-source': async (ports, request) =>
     ok(await deleteStoredSource(ports, parseChange(request, 'source', 'NotFound'))),
 });

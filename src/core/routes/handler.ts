@@ -13,7 +13,7 @@ import {
   routeWiring,
 } from '../../contracts/api/routes/registry.ts';
 import type { Principal } from '../../contracts/auth/principal.ts';
-import { type ErrorCode, formatIssues, MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
+import { type ErrorCode, MendgateError, toInputError, toMendgateError } from '../../contracts/common/errors.ts';
 import { copyAsJson, type Json } from '../../contracts/common/json.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { IdempotencyRecord } from '../../contracts/store/items.ts';
@@ -31,6 +31,7 @@ import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { deleteItem, type Stored, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 import { loadOwnPatterns } from '../platform/store/settings.ts';
+import { type Precondition, toEtag } from '../platform/store/versions.ts';
 import { resolveIds } from './resolve-ids.ts';
 
 const idempotencyTtlSeconds = 24 * 3600;
@@ -177,6 +178,8 @@ interface BaseRequest<Params> extends Pick<ApiRequest, 'headers' | 'reserveMemor
   params: Params;
   /** The body as it was sent. */
   bytes: Uint8Array;
+  /** Read from `If-Match` and `If-None-Match`, for `assertVersion`. */
+  precondition: Precondition;
 }
 /** The request of a signed-in user, with the named path parameters. */
 export type UserRequest<Param extends string = never> = BaseRequest<Record<Param, string>> & { user: Principal };
@@ -262,6 +265,12 @@ function validateRequest(route: Route, { query, body: bytes, ...rest }: ApiReque
   return {
     readBody: async () => bytes,
     ...request,
+    precondition: {
+      // A proxy that compresses a response marks its ETag as weak.
+      ifMatch: rest.headers['if-match']?.replace(/^W\//, ''),
+      mustBeNew: rest.headers['if-none-match'] === '*',
+      isRequired: route.ifMatch === 'required',
+    },
     query: route.query ? parseFields(route.query, query, 'parameters') : query,
     body: route.body && !route.handlerParsesBody ? parseBody(request, route.body) : undefined,
   };
@@ -274,7 +283,7 @@ function parseFields<T>(schema: z.ZodType<T>, input: unknown, noun: string, abor
   // This is the option that `z.validate` uses. The type of `safeParse` does not declare it.
   const parsed = schema.safeParse(input, { abortEarly } as object);
   if (parsed.success) return parsed.data;
-  throw new MendgateError('InvalidInput', formatIssues(parsed.error), `Correct the listed ${noun} and retry.`);
+  throw toInputError(parsed.error, `Correct the listed ${noun} and retry.`);
 }
 
 /** Builds a 200 response. */
@@ -305,27 +314,5 @@ export function parseBody<T>(request: Pick<BaseRequest<unknown>, 'headers' | 'by
   );
 }
 
-/**
- * Checks the `If-Match` header against the current ETag.
- *
- * @throws MendgateError `PreconditionFailed` if it differs, or `InvalidInput` if it is required and missing.
- */
-export function assertIfMatch(request: Pick<ApiRequest, 'headers'>, etag: string, mode: 'required' | 'optional'): void {
-  const header = request.headers['if-match'];
-  if (header === undefined && mode === 'optional') return;
-  if (header === undefined)
-    throw new MendgateError(
-      'InvalidInput',
-      'If-Match is missing',
-      'Send the ETag of the version that you edited in the If-Match header.',
-    );
-  if (header !== etag)
-    throw new MendgateError(
-      'PreconditionFailed',
-      `the current version is ${etag.replaceAll('"', '')}, but If-Match is ${header.slice(0, 80)}`,
-      'Fetch the current version and repeat your edit.',
-    );
-}
-
-/** Returns the ETag of an item that has no version, or of its absence. */
-export const hashToEtag = (item: object | undefined): string => `"${deriveId(JSON.stringify(item ?? null))}"`;
+/** Builds a 200 response with a stored record and the ETag that its next write checks. */
+export const okWithEtag = <T>(stored: Stored<T>): ApiResponse<T, 200> => ok(stored.value, { etag: toEtag(stored) });

@@ -8,8 +8,9 @@ import { commit, withPriority } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
+import { assertVersion } from '../platform/store/versions.ts';
 import { buildSwitchChange } from '../policy/kill-switch.ts';
-import { assertIfMatch, defineHandlers, ok } from './handler.ts';
+import { defineHandlers, ok } from './handler.ts';
 
 const toState = ({ stops: _, ...state }: KillSwitch) => state;
 
@@ -37,7 +38,12 @@ export const killSwitchHandlers = defineHandlers('kill-switch', {
     const { state, rev } = await commit(store, { tenant, incident: tenantLogId }, async () => {
       const stored = await loadItem(store, schemas.killSwitch, keys.killSwitch(tenant));
       const rev = stored?.rev ?? 0;
-      assertIfMatch(request, `"${rev}"`, 'optional');
+      await assertVersion(store, request.precondition, {
+        tenant,
+        type: 'setting',
+        name: 'kill-switch',
+        etag: `"${rev}"`,
+      });
       if (stored?.value.stopped === stopped) return { output: { state: toState(stored.value), rev } };
       if (!stopped && stored?.value.by === restoreActorId && !user.roles.includes('owner'))
         throw new MendgateError(

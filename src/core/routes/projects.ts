@@ -4,14 +4,15 @@ import { requireConnection } from '../platform/access/connections/connections.ts
 import { assertTenantCluster } from '../platform/access/tenancy/clusters.ts';
 import { changeProject, listProjects } from '../platform/access/tenancy/projects.ts';
 import type { Store } from '../platform/ports/storage.ts';
-import { assertIfMatch, defineHandlers, hashToEtag, ok, type RoutePorts, type UserRequest } from './handler.ts';
+import { assertVersion, toEtag } from '../platform/store/versions.ts';
+import { defineHandlers, ok, type RoutePorts, type UserRequest } from './handler.ts';
 
 /** Handlers for managing projects. */
 export const projectHandlers = defineHandlers('projects', {
   'list-projects': async ({ store }, request) => ok({ items: await listOwnProjects(store, request) }),
   'get-project': async ({ store }, request) => {
     const project = await requireProject(store, request);
-    return ok(project, { etag: hashToEtag(project) });
+    return ok(project, { etag: toEtag(project) });
   },
   'create-project': async (ports, request) => {
     const project = request.body;
@@ -26,11 +27,12 @@ export const projectHandlers = defineHandlers('projects', {
     const input = request.body;
     const project = { id: (await requireProject(ports.store, request)).id, ...input };
     await assertReferences(ports, request, project);
-    await changeProject(ports, request.user, project.id, (current) => {
-      assertIfMatch(request, hashToEtag(current), 'required');
+    await changeProject(ports, request.user, project.id, async (current) => {
+      const record = { tenant: request.user.tenant, name: project.id, etag: toEtag(current) };
+      await assertVersion(ports.store, request.precondition, { ...record, type: 'project' });
       return project;
     });
-    return ok(project, { etag: hashToEtag(project) });
+    return ok(project, { etag: toEtag(project) });
   },
   'delete-project': async (ports, request) => {
     const project = await requireProject(ports.store, request);

@@ -2,16 +2,18 @@ import {
   connectRepository,
   disconnectRepository,
   listRepositories,
+  requireRepository,
   testRepository,
 } from '../planning/gitops/repositories.ts';
-import { defineHandlers, ok } from './handler.ts';
+import { defineHandlers, ok, okWithEtag } from './handler.ts';
 
 /** Handlers for connecting Git repositories. */
 export const repositoryHandlers = defineHandlers('repositories', {
   'list-repositories': async ({ store }, { user }) => ok({ items: await listRepositories(store, user.tenant) }),
-  'connect-repository': async (ports, { user, params, body: input }) => {
-    return ok(await connectRepository(ports, user, params.repository, input));
-  },
+  'get-repository': async ({ store }, { user, params }) =>
+    okWithEtag(await requireRepository(store, user.tenant, params.repository)),
+  'connect-repository': async (ports, { user, params, body, precondition }) =>
+    ok(await connectRepository(ports, user, params.repository, body, precondition)),
   'disconnect-repository': async (ports, { user, params }) =>
     ok(await disconnectRepository(ports, user, params.repository)),
 });

@@ -11,7 +11,7 @@ import {
 } from '../probes/services/manifests.ts';
 import { describeRun, exportFile, listRuns, loadRun, readReport } from '../probes/services/reports.ts';
 import { requestEnhancement, requestRun } from '../probes/services/schedule.ts';
-import { defineHandlers, ok, type RoutePorts, type UserRequest } from './handler.ts';
+import { defineHandlers, ok, okWithEtag, type RoutePorts, type UserRequest } from './handler.ts';
 
 /** Handlers for stored service manifests. They contact no service: a worker does the probing. */
 export const serviceHandlers = defineHandlers('services', {
@@ -20,8 +20,10 @@ export const serviceHandlers = defineHandlers('services', {
     const manifests = await listManifests(store, tenant);
     return ok({ items: await Promise.all(manifests.map((stored) => describeManifest(store, tenant, stored))) });
   },
-  'save-manifest': async (ports, { user, body }) => ok(await saveManifest(ports, user, body)),
-  'get-manifest': async (ports, request) => ok((await findManifest(ports, request)).stored),
+  'save-manifest': async (ports, { user, body, precondition }) =>
+    ok(await saveManifest(ports, user, body, precondition)),
+  'get-manifest': async ({ store }, { user, params }) =>
+    okWithEtag(await requireManifest(store, { tenant: user.tenant, manifest: params.manifest })),
   'delete-manifest': async (ports, request) => {
     const { ref, stored } = await findManifest(ports, request);
     await deleteManifest(ports, request.user, ref.manifest);

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { Setting } from '../../contracts/api/settings.ts';
 import { tokenSettings } from '../../contracts/auth/scopes.ts';
-import { MendgateError } from '../../contracts/common/errors.ts';
+import { listIssues, MendgateError } from '../../contracts/common/errors.ts';
 import { Json } from '../../contracts/common/json.ts';
 import { SettingName, settingSchemas } from '../../contracts/config/settings.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
@@ -20,7 +20,8 @@ import { assertChainChannels } from '../notifications/channels/channels.ts';
 import { assertValidPatterns } from '../platform/common/secrets/own-patterns.ts';
 import { commit } from '../platform/store/commit.ts';
 import { buildSettingVersion, loadStoredSetting } from '../platform/store/settings.ts';
-import { assertIfMatch, defineHandlers, ok, parseBody, type UserRequest } from './handler.ts';
+import { assertVersion } from '../platform/store/versions.ts';
+import { defineHandlers, ok, parseBody, type UserRequest } from './handler.ts';
 
 const Document = z.record(z.string(), Json);
 
@@ -71,6 +72,7 @@ export const settingHandlers = defineHandlers('settings', {
         'InvalidInput',
         formatSettingIssues(name, parsed.error),
         'Nothing was changed. Correct the listed fields and retry.',
+        { issues: listIssues(parsed.error) },
       );
     const policy = name === 'policy' ? settingSchemas.policy.parse(document) : undefined;
     if (policy) assertValidPolicy(policy);
@@ -94,7 +96,7 @@ export const settingHandlers = defineHandlers('settings', {
       const { stamp: current, value: previous } = stored?.problem
         ? { stamp: stored, value: stored.document }
         : await settings.read(tenant, name);
-      assertIfMatch(request, `"${current.version}"`, 'required');
+      await assertVersion(store, request.precondition, { tenant, type: 'setting', name, etag: `"${current.version}"` });
       // Nothing can be compared with an invalid policy, and its repair must not be held up.
       if (policy && !stored?.problem && request.query.allowUnknownNames !== 'true')
         await assertKnownNames({ store, inventory }, tenant, policy, settingSchemas.policy.parse(previous));

@@ -15,8 +15,9 @@ import { buildLogWrites, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
+import { assertVersion, toEtag } from '../platform/store/versions.ts';
 import { buildSwitchChange } from '../policy/kill-switch.ts';
-import { assertIfMatch, defineHandlers, hashToEtag, ok, type RoutePorts, type UserRequest } from './handler.ts';
+import { defineHandlers, ok, type RoutePorts, type UserRequest } from './handler.ts';
 
 const creator = { kind: 'system', id: 'create-tenant' } as const;
 
@@ -25,7 +26,7 @@ export const tenantHandlers = defineHandlers('tenants', {
   'list-tenants': async ({ store }, { user }) => ok({ items: (await loadTenants(store, user.tenant)).items }),
   'get-tenant': async ({ store }, request) => {
     const tenant = await requireTenant(store, request);
-    return ok(tenant, { etag: hashToEtag(tenant) });
+    return ok(tenant, { etag: toEtag(tenant) });
   },
   'create-tenant': async (ports, request) => {
     const primary = request.user.tenant;
@@ -65,12 +66,14 @@ export const tenantHandlers = defineHandlers('tenants', {
   'update-tenant': async (ports, request) => {
     const input = request.body;
     const tenant = { ...(await requireTenant(ports.store, request)), ...input };
-    const assertVersion = (current: Tenant | undefined) => assertIfMatch(request, hashToEtag(current), 'required');
+    const record = { tenant: request.user.tenant, type: 'tenant', name: tenant.id } as const;
+    const assertCurrent = (current: Tenant | undefined) =>
+      assertVersion(ports.store, request.precondition, { ...record, etag: toEtag(current) });
     await commit(ports.store, { tenant: request.user.tenant, incident: tenantLogId }, async () => ({
       output: null,
-      writes: await buildWrites(ports, request, tenant, assertVersion),
+      writes: await buildWrites(ports, request, tenant, assertCurrent),
     }));
-    return ok(tenant, { etag: hashToEtag(tenant) });
+    return ok(tenant, { etag: toEtag(tenant) });
   },
 });
 
@@ -98,7 +101,7 @@ async function buildWrites(
   { store, clock, inventory }: RoutePorts<'tenants'>,
   request: UserRequest,
   next: Tenant,
-  assertCurrent: (current: Tenant | undefined) => void,
+  assertCurrent: (current: Tenant | undefined) => void | Promise<void>,
 ): Promise<Write[]> {
   const { tenant, id: user } = request.user;
   const { id: subject, clusters, suspended } = next;

@@ -16,7 +16,7 @@ import { isPrimaryTenant, loadTenants } from '../platform/access/tenancy/tenants
 import { indexes, keys, prefixes } from '../platform/store/keys.ts';
 import { parseList, requireItem } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
-import { assertIfMatch, defineHandlers, ok, type RoutePorts, type UserRequest } from './handler.ts';
+import { defineHandlers, ok, type RoutePorts, type UserRequest } from './handler.ts';
 
 /** Serves the profile of the signed-in user. */
 export const currentUserHandlers = defineHandlers('me', {
@@ -80,9 +80,14 @@ export const userHandlers = defineHandlers('users', {
     const caller = request.user;
     const edit = request.body;
     const id = getUserIdParam(request);
-    const assertVersion = (etag: string) => assertIfMatch(request, etag, 'required');
     await assertProjects(ports.store, caller, edit.projects ?? []);
-    const user = await updateUser(ports, { tenant: caller.tenant, caller, id, edit, assertVersion });
+    const user = await updateUser(ports, {
+      tenant: caller.tenant,
+      caller,
+      id,
+      edit,
+      precondition: request.precondition,
+    });
     return ok({ ...user, ...(edit.roles && (await warnOfQuorum(ports, user))) }, { etag: `"${user.version}"` });
   },
   'create-sign-in-link': async (ports, request) => ({

@@ -16,7 +16,7 @@ import { recordChange } from '../platform/store/audit/record-change.ts';
 import { indexes } from '../platform/store/keys.ts';
 import { parseList } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
-import { assertIfMatch, defineHandlers, ok, type UserRequest } from './handler.ts';
+import { defineHandlers, ok, type UserRequest } from './handler.ts';
 
 const toChange = ({ user, params }: UserRequest<'webhook'>) =>
   ({ tenant: user.tenant, by: { kind: 'user', id: user.id }, id: params.webhook }) as const;
@@ -45,7 +45,7 @@ export const webhookHandlers = defineHandlers('webhooks', {
     const stored = await updateWebhook(ports, {
       ...toChange(request),
       input: request.body,
-      assertVersion: (etag) => assertIfMatch(request, etag, 'optional'),
+      precondition: request.precondition,
     });
     return ok(await warnOfUnknownClusters(ports, toWebhookView(stored.value)), { etag: getWebhookEtag(stored) });
   },

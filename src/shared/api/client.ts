@@ -34,6 +34,8 @@ export type RouteRequest<Id extends RouteId> = ([keyof RouteParams<Id>] extends 
     query?: RequestQuery<Id>;
     /** The ETag of the version that an update replaces. */
     ifMatch?: string | undefined;
+    /** Makes a route that creates or replaces a record refuse to replace one. */
+    mustBeNew?: boolean;
     idempotencyKey?: string | undefined;
     signal?: AbortSignal | undefined;
   };
@@ -80,6 +82,7 @@ interface UntypedRequest {
   query?: Record<string, unknown>;
   body?: unknown;
   ifMatch?: string;
+  mustBeNew?: boolean;
   idempotencyKey?: string;
   signal?: AbortSignal;
 }
@@ -116,7 +119,7 @@ export function createClient(send: (request: HttpRequest) => Promise<HttpResult>
 }
 
 function buildRequest(id: RouteId, request: UntypedRequest): HttpRequest {
-  const { params = {}, query = {}, body, ifMatch, idempotencyKey, signal } = request;
+  const { params = {}, query = {}, body, ifMatch, mustBeNew, idempotencyKey, signal } = request;
   const route = routesById.get(id) as Route;
   const search = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) if (value !== undefined) search.set(name, String(value));
@@ -131,6 +134,7 @@ function buildRequest(id: RouteId, request: UntypedRequest): HttpRequest {
       headers: {
         ...(body !== undefined && { 'content-type': route.mediaType ?? 'application/json' }),
         ...(ifMatch !== undefined && { 'if-match': ifMatch }),
+        ...(mustBeNew && { 'if-none-match': '*' }),
         ...(idempotencyKey !== undefined && { 'idempotency-key': idempotencyKey }),
       },
       ...(body !== undefined && { body: body instanceof Blob ? body : JSON.stringify(body) }),

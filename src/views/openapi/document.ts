@@ -13,7 +13,7 @@ const description = `Receive alerts, review and approve remediation plans, and r
 - Rules that relate several fields, or depend on stored data, are not in the schemas. Violations get status 400 or 422.
 - Lists return \`items\` and \`cursor\`. Pass the cursor to get the next page; it is null on the last page.
 - POST requests with side effects accept an \`Idempotency-Key\`, which deduplicates retries for 24 hours.
-- Editable resources have an \`ETag\`. Send it in \`If-Match\` to avoid overwriting concurrent changes.
+- Editable resources have an \`ETag\`. Send it in \`If-Match\` to avoid overwriting concurrent changes. Where one request creates or replaces a resource, \`If-None-Match: *\` makes it only create.
 - API changes are additive: responses may gain fields. Requests with unknown fields are rejected.`;
 
 /** Request headers shared by several routes. */

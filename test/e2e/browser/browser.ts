@@ -73,6 +73,8 @@ export interface MonitoredPage {
   readonly errors: string[];
   /** Non-GET requests sent by the page. */
   readonly writeRequests: { method: string; path: string }[];
+  /** The types of the browser's own dialogs that the page has opened. They are accepted unless `answer` says otherwise. */
+  readonly prompts: { types: string[]; answer: 'accept' | 'dismiss' };
 }
 
 function monitorPage(page: Page): MonitoredPage {
@@ -88,9 +90,14 @@ function monitorPage(page: Page): MonitoredPage {
     if (request.method() !== 'GET')
       writeRequests.push({ method: request.method(), path: new URL(request.url()).pathname });
   });
+  const prompts: MonitoredPage['prompts'] = { types: [], answer: 'accept' };
+  page.on('dialog', (dialog) => {
+    prompts.types.push(dialog.type());
+    return dialog[prompts.answer]();
+  });
   // A page learns from a 401 that nobody is signed in.
   allowPageErrors(page, failedRequest(401));
-  return { page, errors, writeRequests };
+  return { page, errors, writeRequests, prompts };
 }
 
 export const phone: BrowserContextOptions = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };

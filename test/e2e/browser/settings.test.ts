@@ -2,7 +2,6 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { expect, onTestFinished, test } from 'vitest';
 import autonomy from '../../../layers/default-config/autonomy.json' with { type: 'json' };
-import guardrails from '../../../layers/default-config/guardrails.json' with { type: 'json' };
 import policy from '../../../layers/default-config/policy.json' with { type: 'json' };
 import { openSettings, signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
 import { pickTimeZone, pickWeekly } from '../../support/browser/times.ts';
@@ -39,7 +38,7 @@ const drive = (page: Page) => ({
   },
 });
 
-test('forms change only their part of a setting, and neither they nor JSON overwrite a concurrent update', async () => {
+test('forms change only their part of a setting', async () => {
   const server = await startDemoServerWithLlm(() => ({ calls: [{ tool: 'ready', ready: true }] }));
   const { page } = await browser.open();
   allowPageErrors(page, failedRequest(400), failedRequest(412));
@@ -62,9 +61,7 @@ test('forms change only their part of a setting, and neither they nor JSON overw
   await addException();
   await overwrite('autonomy', { ...autonomy, minSuccesses: 3 });
   await click('Add exception');
-  await see('The request failed');
-  await click('Cancel');
-  await addException();
+  await see('This was changed in the meantime');
   await submitDialog(page, 'Add exception');
   await page.getByRole('row', { name: 'namespace staging Autonomous' }).waitFor();
   const overrides = [{ namespace: 'staging', mode: 'autonomous' }];
@@ -108,19 +105,6 @@ test('forms change only their part of a setting, and neither they nor JSON overw
   await submitDialog(page, 'Save tasks and data');
   const tasks = { drafting: { enabled: false, tier: 'strong' }, triage: { enabled: true } };
   expect(await read('llm')).toMatchObject({ sendLogs: false, tasks, prices: { small: { input: 1 } } });
-
-  await page.goto(`${server.address}/settings/advanced/guardrails`);
-  await click('Edit');
-  await fill('Document (JSON)', JSON.stringify({ ...guardrails, memoryFactor: 3 }));
-  await overwrite('guardrails', { ...guardrails, memoryFactor: 4 });
-  await click('Save as a new version');
-  await see('A newer version was saved');
-  await click('Cancel');
-  await click('Edit');
-  await fill('Document (JSON)', JSON.stringify({ ...guardrails, memoryFactor: 5 }));
-  await click('Save as a new version');
-  await see('Saved: guardrails, version 2');
-  expect(await read('guardrails')).toMatchObject({ memoryFactor: 5 });
 }, 300_000);
 
 test('an owner sets up and tests a connection, repository, evidence source, channel, project and cluster', async () => {

@@ -49,7 +49,7 @@ describe.skipIf(dynoxideSkipReason !== undefined)(dynoxideSkipReason ?? 'operato
 
   test.each<[string, unknown, string, RegExp]>([
     ['an empty payload', undefined, 'InvalidInput', /^id: /],
-    ['text', '{"id":"ada"}', 'InvalidInput', /expected object/],
+    ['text', '{"id":"ada"}', 'InvalidInput', /must be an object/],
     [
       'an invalid ID',
       { id: 'Ada!', name: 'A', roles: ['owner'], subject: 's' },

@@ -126,7 +126,7 @@ async function launch(data: string, args: readonly string[], onEnd: OnEnd): Prom
       if (status >= 300) throw new Error(`failed to add user ${id}: ${JSON.stringify(body)}`);
     },
     async fetch(method, path, headers, body) {
-      const forwarded = ['content-type', 'idempotency-key', 'if-match', 'accept'].flatMap((name) => {
+      const forwarded = ['content-type', 'idempotency-key', 'if-match', 'if-none-match', 'accept'].flatMap((name) => {
         const value = headers[name];
         return typeof value === 'string' ? [[name, value] as const] : [];
       });

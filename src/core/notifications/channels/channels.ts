@@ -18,6 +18,7 @@ import { commit } from '../../platform/store/commit.ts';
 import { channelPartition, indexes, keys, prefixes } from '../../platform/store/keys.ts';
 import { listItems, loadItem, parseList, requireItem } from '../../platform/store/read.ts';
 import { checkUnchanged, deleteItem, schemas, upsertItem } from '../../platform/store/schemas.ts';
+import { assertVersion, toEtag } from '../../platform/store/versions.ts';
 
 type ChangePorts = Pick<Ports, 'store' | 'clock'>;
 type ChannelRef = Pick<Channel, 'tenant' | 'name'>;
@@ -88,7 +89,7 @@ export async function putChannel(ports: ChangePorts, change: Change, spec: Chann
   await commitChange(ports, change, { event: 'channel_saved', detail }, async () => {
     const key = keys.channel(tenant, name);
     const stored = await loadItem(store, schemas.channel, key);
-    change.assertCurrent?.(stored?.value);
+    await assertVersion(store, change.precondition, { tenant, type: 'channel', name, etag: toEtag(stored) });
     if (stored === undefined && (await listChannels(store, tenant)).length >= maxChannels)
       throw new MendgateError(
         'Unprocessable',

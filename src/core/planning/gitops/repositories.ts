@@ -24,6 +24,7 @@ import { hashJson } from '../../platform/store/hash.ts';
 import { keys, prefixes } from '../../platform/store/keys.ts';
 import { listItems, loadItem, requireItem } from '../../platform/store/read.ts';
 import { deleteItem, schemas, upsertItem } from '../../platform/store/schemas.ts';
+import { assertVersion, type Precondition, toEtag } from '../../platform/store/versions.ts';
 import { resolvePath } from './sources/checkout.ts';
 
 const maxTestedMappings = 20;
@@ -60,6 +61,10 @@ export async function listRepositories(store: Store, tenant: string): Promise<Re
   const items = await listItems(store, schemas.repository, keys.repository(tenant, '*').pk, prefixes.repository);
   return items.map(({ value }) => value);
 }
+
+/** Loads a repository, or throws `NotFound`. */
+export const requireRepository = (store: Store, tenant: string, id: string) =>
+  requireItem(store, schemas.repository, keys.repository(tenant, id), `repository ${id}`);
 
 /** Lists the repositories that are connected for pull requests. */
 export const listWritableRepositories = async (store: Store, tenant: string): Promise<Repository[]> =>
@@ -111,6 +116,7 @@ export async function connectRepository(
   caller: Caller,
   id: string,
   request: ConnectRepositoryRequest,
+  precondition?: Precondition,
 ): Promise<Repository> {
   const { store, clock } = ports;
   const { tenant } = caller;
@@ -124,24 +130,31 @@ export async function connectRepository(
     );
   const url = `${new URL(request.url).origin}/${parseGitUrl(request.url)?.project}`;
   const identity = { tenant, id, url, provider: request.provider, connectedAt: clock.now() };
+  async function loadExpected() {
+    const stored = await loadItem(store, schemas.repository, key);
+    await assertVersion(store, precondition, { tenant, type: 'repository', name: id, etag: toEtag(stored) });
+    return stored;
+  }
   await checkIdentity(store, identity);
   await assertProjects(
     store,
     caller,
     request.reading?.projects.filter((project) => project !== everyProject),
   );
-  const earlier = (await loadItem(store, schemas.repository, key))?.value;
+  const earlier = (await loadExpected())?.value;
   const wanted = applyRequest(identity, earlier, request);
   const tokens = listUses(wanted).flatMap((use) => {
     const token = getToken(request, use);
     return token ? { use, token } : [];
   });
   for (const { use, token } of tokens) await checkAccess(await ports.git.open(wanted, token), url, use);
+  // The checks can take seconds, and a stale request must not replace a token.
+  await loadExpected();
   for (const { use, token } of tokens) await ports.secretWriter.put(getSecretName(wanted, use), token);
   for (const use of listUses(earlier)) if (!listUses(wanted).includes(use)) await eraseToken(ports, wanted, use);
   let repository = wanted;
   await commit(store, { tenant, incident: tenantLogId }, async () => {
-    const stored = await loadItem(store, schemas.repository, key);
+    const stored = await loadExpected();
     repository = applyRequest(identity, stored?.value, request);
     const detail = { url, mappings: repository.mappings.length, uses: describeUses(repository) };
     const actor = { kind: 'user', id: caller.id } as const;
@@ -238,8 +251,7 @@ type TestPorts = ReadPorts & Pick<Ports, 'store' | 'renderer'>;
 
 /** Checks the stored tokens, the first mappings and the opened paths, and says whether edits can be proven. */
 export async function testRepository(ports: TestPorts, tenant: string, id: string): Promise<ConnectionTest> {
-  const key = keys.repository(tenant, id);
-  const repository = (await requireItem(ports.store, schemas.repository, key, `repository ${id}`)).value;
+  const repository = (await requireRepository(ports.store, tenant, id)).value;
   try {
     const results = await Promise.all(
       listUses(repository).map(async (use) => {
@@ -297,7 +309,7 @@ export async function disconnectRepository(
   id: string,
 ): Promise<Repository> {
   const { store, clock } = ports;
-  const load = () => requireItem(store, schemas.repository, keys.repository(tenant, id), `repository ${id}`);
+  const load = () => requireRepository(store, tenant, id);
   const repository = (await load()).value;
   for (const use of listUses(repository)) await eraseToken(ports, repository, use);
   await commit(store, { tenant, incident: tenantLogId }, async () => ({

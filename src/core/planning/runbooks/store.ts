@@ -115,7 +115,7 @@ export async function buildVersion(
   if (parent?.source === source && !stored?.value.archived)
     return { output: { name, version: parent.version, changed: false } };
   if (parent === undefined) await assertCapacity(store, tenant);
-  else assertCurrent(parent, options.base);
+  else assertCurrent(parent, stored?.value.archived, options.base);
 
   const version = (parent?.version ?? 0) + 1;
   const citations = options.citations ?? parent?.citations ?? [];
@@ -178,14 +178,25 @@ async function assertCapacity(store: Store, tenant: string): Promise<void> {
     throw new MendgateError('Unprocessable', `there are already ${maxRunbooks} runbooks`, 'Archive some.');
 }
 
-function assertCurrent({ name, version, author }: RunbookVersion, base: SaveOptions['base']): void {
+function assertCurrent(
+  { name, version, author }: RunbookVersion,
+  isArchived: boolean | undefined,
+  base: SaveOptions['base'],
+): void {
   if (base === undefined) return;
   if (base.name !== name) throw new MendgateError('Conflict', `runbook ${name} already exists`, 'Choose another name.');
+  if (isArchived && base.archived === false)
+    throw new MendgateError(
+      'Conflict',
+      `runbook ${name} was archived since you began editing`,
+      'Open it again to restore it.',
+    );
   if (base.version !== version)
     throw new MendgateError(
       'Conflict',
       `${author} has saved version ${version} of ${name} since you began editing`,
       'Copy your changes and apply them to that version.',
+      { changedBy: author },
     );
 }
 

@@ -12,6 +12,7 @@ import { hashJson } from '../../platform/store/hash.ts';
 import { keys, prefixes } from '../../platform/store/keys.ts';
 import { listItems, loadItem, requireItem } from '../../platform/store/read.ts';
 import { deleteItem, type Stored, schemas, upsertItem } from '../../platform/store/schemas.ts';
+import { assertVersion, type Precondition, toEtag } from '../../platform/store/versions.ts';
 import { parseManifest } from '../manifest.ts';
 import { listIncidents } from './alerts.ts';
 import { loadRun, loadState, type ManifestRef } from './reports.ts';
@@ -58,12 +59,19 @@ export async function saveManifest(
   { store, clock }: ManifestPorts,
   { tenant, id }: User,
   request: SaveManifestRequest,
+  precondition?: Precondition,
 ): Promise<StoredManifest> {
   const manifest = parseManifest(request.source, 'manifest', {});
   assertStorable(manifest);
   const key = keys.manifest(tenant, manifest.name);
   await commit(store, { tenant, incident: tenantLogId }, async () => {
     const stored = await loadItem(store, schemas.manifest, key);
+    await assertVersion(store, precondition, {
+      tenant,
+      type: 'service manifest',
+      name: manifest.name,
+      etag: toEtag(stored),
+    });
     if (stored === undefined && (await listManifests(store, tenant)).length >= maxManifests)
       throw new MendgateError('Conflict', `there are already ${maxManifests} manifests`, 'Delete or combine some.');
     const { source, intervalMinutes = stored ? stored.value.intervalMinutes : defaultIntervalMinutes } = request;

@@ -32,7 +32,6 @@ interface Provisioner<Entry> {
 }
 
 const by = { kind: 'system', id: 'start' } as const;
-const assertVersion = () => undefined;
 
 function ignoreNotFound(error: unknown): void {
   if (toMendgateError(error).code !== 'NotFound') throw error;
@@ -41,11 +40,11 @@ function ignoreNotFound(error: unknown): void {
 const users: Provisioner<Provisioning['users'][string]> = {
   async put(ports, id, { role, email }) {
     if (await ports.store.get(keys.user(tenant, id)))
-      return updateUser(ports, { tenant, id, edit: { roles: [role], email: email ?? null }, assertVersion });
+      return updateUser(ports, { tenant, id, edit: { roles: [role], email: email ?? null } });
     return addUser(ports, { tenant, by, input: { id, name: id, roles: [role], email } });
   },
   remove: (ports, id) =>
-    updateUser(ports, { tenant, id, edit: { email: null, ...(id !== ownerUserId && { roles: [] }) }, assertVersion }),
+    updateUser(ports, { tenant, id, edit: { email: null, ...(id !== ownerUserId && { roles: [] }) } }),
 };
 
 const webhooks: Provisioner<Provisioning['webhooks'][string]> = {
@@ -53,7 +52,7 @@ const webhooks: Provisioner<Provisioning['webhooks'][string]> = {
     const stored = (await loadItem(ports.store, schemas.webhook, keys.webhook(id)))?.value;
     if (stored?.source === source && stored.status !== 'removed') {
       const { clusters, mapping } = stored;
-      await updateWebhook(ports, { tenant, by, id, input: { cluster, clusters, mapping }, assertVersion });
+      await updateWebhook(ports, { tenant, by, id, input: { cluster, clusters, mapping } });
     } else {
       // The source of a webhook cannot be changed.
       await webhooks.remove(ports, id);

@@ -64,8 +64,7 @@ async function open(data: string) {
       store.write([upsertItem(schema, key, await loadItem(store, schema, key), value)]),
     add: (id: string, role: Role) =>
       addUser(ports, { tenant, by: { kind: 'user', id: 'owner' }, input: { id, name: id, roles: [role] } }),
-    edit: async (id: string, edit: object) =>
-      updateUser(ports, { tenant, caller: await getUser('owner'), id, edit, assertVersion() {} }),
+    edit: async (id: string, edit: object) => updateUser(ports, { tenant, caller: await getUser('owner'), id, edit }),
     createToken: async (id: string) =>
       (await createServiceToken(ports, await getUser(id), { name: 'ci', scopes: ['read'], days: 9 })).id,
     works: (id: string) =>

@@ -216,6 +216,7 @@ test('every route returns its declared response, and every change is audited', a
     { body: { provider: 'github', url: gitHost.url, token: gitToken } },
   );
   await call('list-repositories');
+  await call('get-repository', { repository: 'deploy' });
   await call('test-repository', { repository: 'deploy' });
   await call('disconnect-repository', { repository: 'deploy' });
   await call('get-knowledge-graph');

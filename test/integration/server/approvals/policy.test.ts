@@ -56,8 +56,8 @@ describe('settings', () => {
       [{ body: '[]' }, 400, 'InvalidInput', /./],
       [{ body: 'not JSON' }, 400, 'InvalidInput', /not JSON/],
       [{ headers: { 'content-type': 'application/yaml' } }, 415, 'Unsupported', /yaml/],
-      [{ headers: { 'if-match': '"7"' } }, 412, 'PreconditionFailed', /current version is 0/],
-      [{ headers: { 'if-match': '*' } }, 412, 'PreconditionFailed', /current version is 0/],
+      [{ headers: { 'if-match': '"7"' } }, 412, 'PreconditionFailed', /has changed since you read it/],
+      [{ headers: { 'if-match': '*' } }, 412, 'PreconditionFailed', /has changed since you read it/],
       [{ as: 'ada' }, 403, 'Forbidden', /ada/],
       [{ body: `"${'x'.repeat(300_000)}"` }, 413, 'TooLarge', /262144/],
     ];

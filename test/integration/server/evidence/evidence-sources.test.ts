@@ -81,7 +81,7 @@ test.each([
   [{ prometheus: { url: 'http://a' } }, /prometheus: replace it with evidence: \[\{ type: prometheus, url: URL/],
   [{ evidence: [{ type: 'graphite' }] }, /evidence\.0\.type: .*'prometheus'/],
   [{ evidence: [{ type: 'prometheus', url: 'http://a:b@c' }] }, /url: must not contain credentials/],
-  [{ evidence: [{ ...unreachable, secret: 'cluster.a' }] }, /Unrecognized key: "secret"/],
+  [{ evidence: [{ ...unreachable, secret: 'cluster.a' }] }, /unknown field "secret"/],
   [{ evidence: [{ type: 'cloudwatch' }] }, /only for EKS clusters/],
 ])('refuses a cluster with %j', (options, message) => expect(loadCluster(options)).rejects.toThrow(message));
 

@@ -31,7 +31,7 @@ test('names the invalid field', () => {
 
 test.for([
   ['{"a": [\n{"b": 1},\n{"b": 2}]}', 'a.1.b: too large', 3],
-  ['{"a": 1,\n"c": 2}', '(root): Unrecognized key: "c"', 2],
+  ['{"a": 1,\n"c": 2}', '(root): has the unknown field "c"', 2],
   ['{"a": 1,\n"b": ?\n}', 'Invalid JSON: unexpected token', 2],
 ] as const)('locates the problem in %j', ([text, message, line]) => {
   expect(locateProblem(text, message).line).toBe(line);

@@ -17,6 +17,7 @@ import { commit } from '../../store/commit.ts';
 import { keys } from '../../store/keys.ts';
 import { loadItem, requireItem } from '../../store/read.ts';
 import { createItem, type Stored, schemas, updateItem } from '../../store/schemas.ts';
+import { assertVersion, type Precondition } from '../../store/versions.ts';
 import { isPrimaryTenant } from '../tenancy/tenants.ts';
 import { buildEmailWrites, requiresSso } from './email-sign-in.ts';
 import { buildLinkWrites } from './identities.ts';
@@ -151,8 +152,7 @@ function resolveIdentity({ issuer, subject, email }: CreateUserRequest, site: Si
 export const getUserEtag = ({ rev }: Pick<Stored<User>, 'rev'>): string => `"${rev}"`;
 
 /**
- * Updates a user. `assertVersion` receives the current ETag and throws to reject a stale update. There is no
- * `caller` if the server's configuration makes the change as it starts.
+ * Updates a user. There is no `caller` if the server's configuration makes the change as it starts.
  *
  * @throws MendgateError `Unprocessable` if the update would remove the last owner.
  */
@@ -163,8 +163,8 @@ export async function updateUser(
     caller,
     id,
     edit,
-    assertVersion,
-  }: { tenant: string; caller?: Principal; id: string; edit: UpdateUserRequest; assertVersion(etag: string): void },
+    precondition,
+  }: { tenant: string; caller?: Principal; id: string; edit: UpdateUserRequest; precondition?: Precondition },
 ): Promise<UserView> {
   const { kind } = site.getConfig().signIn;
   const lookup = [keys.user(tenant, id), `user ${id}`] as const;
@@ -172,7 +172,7 @@ export async function updateUser(
     const now = clock.now();
     const stored = await requireItem(store, schemas.user, ...lookup);
     const before = stored.value;
-    assertVersion(getUserEtag(stored));
+    await assertVersion(store, precondition, { tenant, type: 'user', name: id, etag: getUserEtag(stored) });
     // Whoever controls the previous address must not stay signed in.
     const replaced = kind === 'link' ? getReplacedEmail(before, edit) : null;
     const updated = applyUpdate(before, replaced ? { ...edit, signOut: true } : edit, now);

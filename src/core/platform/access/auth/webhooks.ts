@@ -16,6 +16,7 @@ import { sha256Hex } from '../../store/hash.ts';
 import { keys } from '../../store/keys.ts';
 import { loadItem, requireItem } from '../../store/read.ts';
 import { type Stored, schemas, updateItem, upsertItem } from '../../store/schemas.ts';
+import { assertVersion, type Precondition } from '../../store/versions.ts';
 import { assertClusterOwner, listConnectedClusters } from '../tenancy/clusters.ts';
 import { assertPrimaryTenant } from '../tenancy/tenants.ts';
 
@@ -133,8 +134,7 @@ interface WebhookUpdate {
   by: Actor;
   id: string;
   input: UpdateWebhookRequest;
-  /** Throws if the update is not based on the version with this ETag. */
-  assertVersion(etag: string): void;
+  precondition?: Precondition;
 }
 
 /**
@@ -144,13 +144,13 @@ interface WebhookUpdate {
  */
 export async function updateWebhook(
   ports: WebhookPorts,
-  { tenant, by, id, input, assertVersion }: WebhookUpdate,
+  { tenant, by, id, input, precondition }: WebhookUpdate,
 ): Promise<Stored<Webhook>> {
   const { store, clock } = ports;
   const { secret: givenSecret, ...settings } = input;
   await commit(store, { tenant, incident: tenantLogId }, async () => {
     const stored = await requireWebhook(store, tenant, id);
-    assertVersion(getWebhookEtag(stored));
+    await assertVersion(store, precondition, { tenant, type: 'webhook', name: id, etag: getWebhookEtag(stored) });
     const { source, auth, secret, secretHashes, status } = stored.value;
     const next = { id, tenant, source, auth, secret, secretHashes, status, ...settings };
     validateSettings(stored.value, input);

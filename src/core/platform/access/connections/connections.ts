@@ -20,6 +20,7 @@ import { commit } from '../../store/commit.ts';
 import { channelPartition, keys, prefixes, targetPartition } from '../../store/keys.ts';
 import { listItems, loadItem, requireItem } from '../../store/read.ts';
 import { deleteItem, schemas, updateItem, upsertItem } from '../../store/schemas.ts';
+import { assertVersion, type Precondition, toEtag } from '../../store/versions.ts';
 import { assertPrimaryTenant } from '../tenancy/tenants.ts';
 
 type ConnectionPorts = Pick<Ports, 'store' | 'clock' | 'credentialWriter'>;
@@ -29,8 +30,7 @@ export interface Change {
   tenant: string;
   by: Actor;
   name: string;
-  /** Throws if the item that is about to be replaced is not the expected one. */
-  assertCurrent?(current: object | undefined): void;
+  precondition?: Precondition;
 }
 
 /** Lists are not paginated. */
@@ -140,7 +140,7 @@ export async function putConnection(
   await commitChange(ports, change, { event: 'connection_saved', detail }, async () => {
     const key = keys.namedConnection(tenant, name);
     const stored = await loadItem(store, schemas.namedConnection, key);
-    change.assertCurrent?.(stored?.value);
+    await assertVersion(store, change.precondition, { tenant, type: 'connection', name, etag: toEtag(stored) });
     if (stored === undefined) assertRoom(await listConnections(store, tenant));
     return [
       upsertItem(schemas.namedConnection, key, stored, { name, spec }),
@@ -178,7 +178,7 @@ export async function putCredential(
   await commitChange(ports, change, { event: 'credential_saved', detail }, async () => {
     const key = keys.credential(tenant, name);
     const stored = await loadItem(store, schemas.credential, key);
-    change.assertCurrent?.(stored?.value);
+    await assertVersion(store, change.precondition, { tenant, type: 'credential', name, etag: toEtag(stored) });
     if (stored === undefined) assertRoom(await listCredentials(store, tenant));
     else if (stored.value.type !== settings.type)
       throw new MendgateError(

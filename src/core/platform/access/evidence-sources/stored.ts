@@ -9,6 +9,7 @@ import type { Store } from '../../ports/storage.ts';
 import { keys, prefixes, targetPartition } from '../../store/keys.ts';
 import { listItems, loadItem, requireItem } from '../../store/read.ts';
 import { deleteItem, schemas, upsertItem } from '../../store/schemas.ts';
+import { assertVersion, toEtag } from '../../store/versions.ts';
 import { type Change, commitChange } from '../connections/connections.ts';
 import { assertClusterOwner, listConnectedClusters } from '../tenancy/clusters.ts';
 import { listProjects } from '../tenancy/projects.ts';
@@ -68,7 +69,9 @@ export async function putStoredSource(
 
   const key = keys.evidenceSource(tenant, name);
   const stored = await loadItem(store, schemas.evidenceSource, key);
-  change.assertCurrent?.(stored?.value);
+  const assertCurrent = (current: object | undefined) =>
+    assertVersion(store, change.precondition, { tenant, type: 'evidence source', name, etag: toEtag(current) });
+  await assertCurrent(stored);
   const previous = stored?.value.hasCredential ? stored.value : undefined;
   const hasCredential = credential === undefined ? previous !== undefined : credential !== null;
   const source = { ...request, name, config, hasCredential };
@@ -90,8 +93,9 @@ export async function putStoredSource(
     credential: typeof credential === 'string' ? 'set' : hasCredential ? 'kept' : 'none',
   };
   await commitChange(ports, change, { event: 'evidence_source_saved', detail }, async () => {
-    if ((await loadItem(store, schemas.evidenceSource, key))?.rev === stored?.rev)
-      return [upsertItem(schemas.evidenceSource, key, stored, source)];
+    const current = await loadItem(store, schemas.evidenceSource, key);
+    await assertCurrent(current);
+    if (current?.rev === stored?.rev) return [upsertItem(schemas.evidenceSource, key, stored, source)];
     throw new MendgateError('Conflict', `evidence source ${name} was changed at the same time`, 'Try again.');
   });
   if (typeof credential === 'string') await evidenceSetup.putCredential(tenant, source, credential);

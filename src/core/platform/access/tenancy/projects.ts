@@ -122,13 +122,13 @@ export async function changeProject(
   { store, clock }: Pick<Ports, 'store' | 'clock'>,
   { tenant, id: user }: User,
   id: string,
-  change: (current: Project | undefined) => Project | undefined,
+  change: (current: Project | undefined) => Project | undefined | Promise<Project>,
 ): Promise<void> {
   await commit(store, { tenant, incident: tenantLogId }, async () => {
     const stored = await loadItem(store, schemas.projects, keys.projects(tenant));
     const all = stored?.value.items ?? [];
     const others = all.filter((project) => project.id !== id);
-    const next = change(all.find((project) => project.id === id));
+    const next = await change(all.find((project) => project.id === id));
     if (next !== undefined) assertNoOverlap(next, others);
     const items = others.concat(next ?? []).sort((a, b) => (a.id < b.id ? -1 : 1));
     if (JSON.stringify(items).length > maxStoredLength)

@@ -73,11 +73,11 @@ export async function buildTenantWrite(
   store: Reader,
   primary: string,
   next: Tenant,
-  assertCurrent: (current: Tenant | undefined) => void,
+  assertCurrent: (current: Tenant | undefined) => void | Promise<void>,
 ): Promise<Write> {
   const stored = await loadItem(store, schemas.tenants, keys.tenants());
   const all = stored?.value.items ?? [];
-  assertCurrent(all.find(({ id }) => id === next.id));
+  await assertCurrent(all.find(({ id }) => id === next.id));
   const others = all.filter(({ id }) => id !== next.id);
   if (others.length >= maxTenants)
     throw new MendgateError(
