@@ -164,6 +164,7 @@ export const database =
       ...{ DBInstanceIdentifier: id, DBInstanceArn: toArn('rds', `db:${id}`), DBInstanceStatus: 'available' },
       ...{ DBInstanceClass: 'db.m6g.large', Engine: engine, AllocatedStorage: 100 },
       Endpoint: { Address: getEndpoint(id) },
+      EnabledCloudwatchLogsExports: { member: 'postgresql' },
       DBParameterGroups: { DBParameterGroup: { DBParameterGroupName: 'default.x', ParameterApplyStatus: 'in-sync' } },
     };
     const Event = event ? [{ Date: new Date(1000 * secondsAgo(900)).toISOString(), Message: event }] : [];

@@ -44,12 +44,14 @@ function findChange(client: AwsComponent, { callee }: CurrentError) {
 
 /** A process reads a secret when it starts. If it is older than the present password, a new one may get that. */
 export const explainOutdatedPassword: Explainer<Component> = (failure) => {
-  const { source, hasImpact, onset } = failure;
-  if (!hasImpact || !isAwsComponent(source) || !runsCode(source.view)) return undefined;
-  const error = listMainErrors(source).find(isRefusal);
-  const change = error && findChange(source, error);
+  const { source, relays, hasImpact, onset } = failure;
+  // A database that logs the refusal too is the source, and its client only passes the failure on.
+  const client = [...relays, source].filter(isAwsComponent).findLast(({ view }) => runsCode(view));
+  if (!hasImpact || client === undefined) return undefined;
+  const error = listMainErrors(client).find(isRefusal);
+  const change = error && findChange(client, error);
   const server = change?.ref.name ?? error?.callee?.component?.resource.name;
-  const { view, resource } = source;
+  const { view, resource } = client;
   const readsSecrets = listEntries(view, 'secrets').length > 0;
   const startedAt = isViewOf(view, 'service')
     ? view.state.deployments[0]?.createdAt

@@ -29,10 +29,13 @@ export const explainBySaturation: Explainer<Component> = (failure) => {
     ({ name, role, isWorse, after }) =>
       isWorse && role === 'usage' && /Utilization|Percent/.test(name) && after >= saturationPercent,
   );
-  // A reserve that began to drain before the failure is no effect of it.
+  // A reserve that began to drain before the failure is no effect of it. One for bursts can run out within minutes.
   const drained = signals.find(
     ({ name, role, isExhausted, since, until }) =>
-      isExhausted && role === 'capacity' && until && since < onset.earliest && !canBorrow(source.view, name),
+      isExhausted &&
+      role === 'capacity' &&
+      !canBorrow(source.view, name) &&
+      (findBurstReserve(source.view, name) ? since <= onset.latest : until && since < onset.earliest),
   );
   const limit = (source.results.length === 0 && drained) || full;
   if (limit === undefined) return undefined;
