@@ -30,6 +30,7 @@ export function showFirstScreen(record: ClusterStateRecord, symptoms: Symptoms) 
     incident: applyDiagnosis(opened, toDiagnosis(result), true, record.at),
     ...{ alerts: [], evidence: [], remediations: [], proposals: [], approvalRequests: [], operations: [] },
     ...{ decisions: [], related: [], verifications: new Map(), isKillSwitchOn: false, canQuote: true },
+    ...{ findings: result.findings.map(toFindingRecord), delays: new Map() },
   } as unknown as OverviewFacts);
   const { what, where, why, evidence } = overview;
   const text = [

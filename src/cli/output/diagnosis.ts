@@ -35,7 +35,6 @@ export function formatDiagnosis(result: OfflineResult, command: 'diagnose' | 'pl
     starting.flatMap(({ message }) => toLines(`Still starting: ${message}.`)),
     formatUnexplained(evidenceGaps, options),
     formatObservations(options.verbose ? observations.map(formatWithResource) : summary.seen, options),
-    (diagnosis.refuted ?? []).flatMap((line) => toLines(`Refuted: ${line}`)),
     formatEvidenceGaps(evidenceGaps, options),
     missingSignals.flatMap(toLines),
     formatUnrelated(diagnosis),

@@ -138,7 +138,7 @@ export const DatabaseRead = z.strictObject({
     z.strictObject({
       is: z.literal('unknown'),
       reason: z.string(),
-      /** When the server last answered an earlier read for the same incident. */
+      /** Only the evidence that earlier versions stored has this. */
       answeredAt: Instant.optional(),
     }),
   ]),

@@ -121,8 +121,6 @@ export const Diagnosis = z.strictObject({
   /** True only if there are no findings, no evidence gaps and no unavailable workloads in `starting`. */
   healthy: z.boolean(),
   findings: z.array(Finding),
-  /** If an explanation was requested: the causes that the evidence has refuted, each with the observation that did so. */
-  refuted: z.array(z.string()).optional(),
   /** The few things that matter most of all that was seen, with or without a finding. The most important is first. */
   observations: z.array(Observation).optional(),
   evidenceGaps: z.array(EvidenceGap),
@@ -161,6 +159,8 @@ export const AnalysisResult = z.strictObject({
     .optional(),
   /** The changes that may have caused it, most likely first. Undoing one is a fix for any cause. */
   suspects: z.array(Suspect).optional(),
+  /** Actions that the evidence does not call for, but that a user or a model can choose. */
+  options: z.array(z.strictObject({ id: z.string(), target: Target, params: z.record(z.string(), Json) })).optional(),
   /** Set if the alerting workloads run on its object, but no error leads to it. */
   isIndirect: z.literal(true).optional(),
   /** Statistics that change over time. They determine the verification period and are ignored by revalidation. */

@@ -6,8 +6,8 @@ import { ExplanationLine } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { formatResource } from '../../views/common/resource.ts';
 import { formatUtcMinute } from '../../views/common/time.ts';
-import type { Evidence, Grade } from '../evidence/finding.ts';
-import type { Assumption, Category } from './causes/cause.ts';
+import type { Grade } from '../evidence/finding.ts';
+import type { Category } from './causes/cause.ts';
 import { confidences } from './causes/confidence.ts';
 import type { Edge } from './graph/component.ts';
 
@@ -18,18 +18,8 @@ export type Urgency = (typeof urgencies)[number];
 /** What decides the order of two findings. */
 export type RankCriterion = 'urgency' | 'category' | 'confidence' | 'affected' | 'name' | 'unrated' | 'indirect';
 
-/** A result was dropped, because an observation contradicts what its cause assumes. */
-export interface Refutation {
-  type: 'refuted';
-  object: Target;
-  title: string;
-  assumption: Assumption;
-  by: Evidence;
-}
-
 /** One thing that a stage did. */
 export type Decision =
-  | Refutation
   /** The search for the source went from one component to the next. */
   | { type: 'followed'; from: Target; to: Target; basis: Edge['basis'] }
   /** No error leads to the finding, but an alerting resource depends on its object. */
@@ -58,13 +48,6 @@ const edgeReasons: Record<Edge['basis'], string> = {
   status: 'the failing pods of the first run on or wait for the second, which has a fault',
   signal: 'the metrics, traces or checks of the first point to the second',
   configuration: 'no known cause is in the log of the first, and it depends on the second, which fails too',
-};
-
-const assumptionMeanings: Record<Assumption, string> = {
-  'answers-nobody': 'the workload answers nobody',
-  'has-spare-cpu': 'the workload has CPU to spare',
-  'affects-every-pod': 'the fault is in what all pods share',
-  'fails-alone': 'the fault is in the workload itself',
 };
 
 const categoryMeanings: Record<Category, string> = {
@@ -131,11 +114,6 @@ function describeDecision(decision: Decision): ExplanationLine {
       const rating = `Its grade is "${grade}" (${formatPercent(confidences[grade])}): ${gradeMeanings[grade]}`;
       const message = `${categoryMeanings[category]} (${cause}). ${rating}.`;
       return { stage: 'explain', message };
-    }
-    case 'refuted': {
-      const { object, title, assumption, by } = decision;
-      const claim = `"${title}" on ${formatResource(object)} assumes that ${assumptionMeanings[assumption]}`;
-      return { stage: 'explain', message: `${claim}. That is refuted by ${by.from.label}: ${by.message}.` };
     }
     case 'moved': {
       const [from, to] = [decision.from, decision.to].map(formatResource);

@@ -20,12 +20,11 @@ export function diagnose(evidence: ClusterStateRecord, symptoms: Symptoms): Diag
   const alerting = symptoms.alerts && locateAlerts(graph, symptoms);
   // 2. Follow each failure to the component where it starts.
   const location = locateFailures(graph, alerting);
-  // 3. Say why it starts there, and drop what the evidence refutes.
-  const { hypotheses: explained, refutations } = explainFailures(graph, location, alerting);
+  // 3. Say why it starts there, as far as the evidence states it.
+  const explained = explainFailures(graph, location, alerting);
   // 4. Add the changes that may have caused it.
   const blamed = blameChanges(graph, location, explained, alerting);
   // 5. Keep what explains the symptoms, the most urgent first. A fault that is back is explained by what undid its fix.
   const ranked = blameOverwrittenFix(graph, rankHypotheses(graph, blamed, alerting), alerting);
-  const result = buildResult(graph, ranked, alerting);
-  return refutations.length > 0 ? { ...result, refutations } : result;
+  return buildResult(graph, ranked, alerting);
 }

@@ -11,7 +11,7 @@ import type { Target } from '../../contracts/remediation/plan.ts';
 import { isUnexplained, parseUnexplainedGap } from '../../views/diagnosis/gaps.ts';
 import { discountIncomplete, minGrades, reachesGrade } from './causes/confidence.ts';
 import { getCause } from './causes/registry.ts';
-import { type Decision, explainDecisions, type Refutation } from './decisions.ts';
+import { type Decision, explainDecisions } from './decisions.ts';
 import { listMissingSignals } from './doubts.ts';
 import { createReportedTest, listGaps, listUnlocated } from './gaps.ts';
 import type { Graph } from './graph/graph.ts';
@@ -37,10 +37,9 @@ export interface AnalyzedFinding extends Finding {
 
 /** A diagnosis with what planning needs. `toDiagnosis` gives the part that is stored and shown. */
 export interface DiagnosisResult
-  extends Omit<Diagnosis, 'schema' | 'findings' | 'refuted'>,
+  extends Omit<Diagnosis, 'schema' | 'findings'>,
     Pick<Incident, 'unrelated' | 'located'> {
   findings: AnalyzedFinding[];
-  refutations?: readonly Refutation[];
   /** The workload whose state shows how the incident goes on. */
   workload?: Target | undefined;
   /** The resources of alerts that the evidence does not cover. Each also has an evidence gap. */
@@ -50,20 +49,10 @@ export interface DiagnosisResult
 /**
  * Returns the public form of a result.
  *
- * @param options - With `explain`, each finding says what the stages decided about it, and the result says what was refuted.
+ * @param options - With `explain`, each finding says what the stages decided about it.
  */
 export const toDiagnosis = (
-  {
-    source,
-    healthy,
-    findings,
-    evidenceGaps,
-    starting,
-    idle,
-    missingSignals,
-    observations,
-    refutations,
-  }: DiagnosisResult,
+  { source, healthy, findings, evidenceGaps, starting, idle, missingSignals, observations }: DiagnosisResult,
   { explain = false } = {},
 ): Diagnosis => ({
   schema: 'mendgate.diagnosis/1',
@@ -73,7 +62,6 @@ export const toDiagnosis = (
     ...finding,
     ...(explain && { explanation: explainDecisions(decisions) }),
   })),
-  ...(explain && refutations && { refuted: explainDecisions(refutations).map(({ message }) => message) }),
   ...(observations && { observations }),
   evidenceGaps,
   ...(starting && { starting }),

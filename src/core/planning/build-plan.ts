@@ -106,6 +106,7 @@ export function buildPlan(options: BuildPlanOptions): CheckedPlan | PlanRefusal 
     !isFromLlm &&
     findSuspect(analysis, call) === undefined &&
     !isAdvised(analysis, action.id) &&
+    !analysis.options?.some(({ id }) => id === action.id) &&
     ![...listDerivableActions(analysis.cause.id), ...replacementActions, repeatChange.id].includes(action.id)
   )
     return { refused: `${action.id} does not apply to the cause ${analysis.cause.id}: choose another action` };

@@ -7,7 +7,7 @@ import { getAwsCause } from '../diagnosis/causes/aws/registry.ts';
 import { findSuspect, suspectChange } from '../diagnosis/causes/changes/suspect-change.ts';
 import { draftCall, type FindingContext } from '../diagnosis/causes/derive.ts';
 import { pressureCauses } from '../diagnosis/causes/node/pressure.ts';
-import { getCategory, getCause, isSymptom } from '../diagnosis/causes/registry.ts';
+import { getCategory, isSymptom } from '../diagnosis/causes/registry.ts';
 import type { AnalyzedFinding } from '../diagnosis/result.ts';
 import { isSameTarget } from '../evidence/format.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
@@ -31,8 +31,8 @@ export interface RankedContext extends FindingContext {
 export function findDoubt(fix: SuggestedAction, context: RankedContext): string | undefined {
   if (isOnlySymptom(context.analysis) && (fix.source === 'estimate' || fix.source === 'default'))
     return 'the fix is a guess, because the evidence shows only a symptom';
-  const guess = getCause(context.analysis.analyzer)?.describeGuess?.(context.analysis);
-  if (fix.source === 'estimate' && guess !== undefined) return `the fix is a guess, because ${guess}`;
+  if (getCategory(context.analysis) === 'inferred' && findSuspect(context.analysis, fix) === undefined)
+    return 'the fix is a guess, because the evidence does not state the cause';
   const againstDrain = fix.id === 'node.drain' ? findDoubtAboutDrain(context) : undefined;
   if (againstDrain !== undefined) return againstDrain;
   const undone = listUndoneChanges(fix, context);
@@ -81,12 +81,9 @@ export function listUndoneChanges(fix: SuggestedAction, context: FindingContext)
   return suspects.filter((suspect) => listParts(suspect).some((part) => overwrites(writes, part)));
 }
 
-/** A finding that rests on a coincidence, or on the lack of another cause, does not show a second fault. */
+/** A fault of the infrastructure that no error leads to does not show a second fault. */
 function findBetterExplanation({ analysis, affected, higher }: RankedContext) {
-  const isCoincidence = analysis.isIndirect === true;
-  if (!isCoincidence && getCategory(analysis) !== 'inferred') return undefined;
-  // A hung workload needs its own fix, even if its callers also fail for another reason.
-  const failing = isCoincidence ? [analysis.object, ...affected] : [analysis.object];
+  const failing = analysis.isIndirect ? [analysis.object, ...affected] : [];
   const isFailing = (target: Target) => failing.some((item) => isSameTarget(item, target));
   return higher.find((other) => isExplanation(other) && [other.object, ...other.affected].some(isFailing));
 }

@@ -4,7 +4,7 @@ import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import { getCause } from '../diagnosis/causes/registry.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
-import { findRecommended, isFix } from './opinions.ts';
+import { findRecommended } from './opinions.ts';
 import { filterPlannable } from './suggestions.ts';
 
 /** Whether a finding has a fix that can run without further values. */
@@ -18,7 +18,9 @@ export const isSameOutage = (a: Finding, b: Finding): boolean =>
 
 /** Whether an LLM has found the cause that a rule says is unknown. */
 export const isAnswered = (rule: Finding, own: Finding): boolean =>
-  getCause(rule.cause.id)?.category === 'unknown' && isSameOutage(own, rule) && !rule.actions.some(isFix);
+  getCause(rule.cause.id)?.category === 'unknown' &&
+  isSameOutage(own, rule) &&
+  filterPlannable(rule.actions).length === 0;
 
 /** Whether a finding has fixes, and an LLM opposes them all. */
 export function isOpposed({ actions }: Finding): boolean {

@@ -5,17 +5,6 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { tenantLogId } from '../../../src/contracts/incidents/audit-log.ts';
-import {
-  ago,
-  container,
-  deployment,
-  event,
-  pod,
-  podMetrics,
-  replicaSetName,
-  running,
-  template,
-} from '../../support/builders/objects.ts';
 import { createTempDir, expectCliError, mendgate, repoPath } from '../../support/process/run-cli.ts';
 import { buildAlertmanagerPayload, expectProblem, startTestServer } from '../../support/server/http.ts';
 import { expectExportToMatch, exportIncident } from '../../support/server/snapshot.ts';
@@ -79,30 +68,6 @@ test('--explain and the API say why a finding has its rank, also for an export',
   const { stdout } = await mendgate(...command);
   expect(stdout).toMatch(/\n {3}Rank +\w/);
   expect(stdout.replace(/\s+/g, ' ')).toContain('Its grade is "confirmed" (85%): the platform');
-});
-
-test('only --explain prints what was refuted', async () => {
-  const resources = { limits: { cpu: '200m' } };
-  const containers = [container({ resources, readinessProbe: { httpGet: { path: '/', port: 8080 } } })];
-  const busy = pod('cart-a', {
-    set: replicaSetName('cart', 1),
-    ready: true,
-    readySince: 100,
-    containers,
-    statuses: [running('app', { state: { running: { startedAt: ago(590) } } })],
-  });
-  const objects = [
-    ...deployment('cart', [{ number: 1, template: template('cart', containers) }]),
-    busy,
-    podMetrics(busy, '50Mi', '199m'),
-    event(busy, 'Unhealthy', 'Readiness probe failed: context deadline exceeded', { first: 580, count: 40 }),
-  ];
-  const folder = createTempDir();
-  writeFileSync(join(folder, 'objects.json'), JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }));
-  const command = ['diagnose', '--snapshot', folder];
-  const { stdout } = await mendgate(...command, '--explain');
-  expect(stdout.replace(/\s+/g, ' ')).toMatch(/Refuted: .*flapping.*CPU/);
-  expect((await mendgate(...command)).stdout).not.toContain('Refuted:');
 });
 
 test('a firing alert without a cause is not healthy in the CLI, the API or an export', async () => {

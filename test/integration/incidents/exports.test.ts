@@ -17,10 +17,12 @@ async function replay(name: string) {
   return { finding, plan: plans[0]?.plan.title, evidence: finding.evidence.flatMap(formatWithDiff).join('\n') };
 }
 
-test('an alert on a broker leads to the worker that cannot keep up, and not to its scheduler', async () => {
+test('an alert on a broker offers more replicas of its worker, and recommends no plan', async () => {
   const { finding, plan } = await replay('backlog');
-  expect(finding).toMatchObject({ cause: { id: 'workload.overloaded' }, object: { name: 'worker' } });
-  expect(plan).toMatch(/^Scale worker/);
+  expect(plan).toBeUndefined();
+  expect(finding.actions).toContainEqual(
+    expect.objectContaining({ message: expect.stringMatching(/^Scale worker/), onRequest: true }),
+  );
 });
 
 test('a pooler that logs the TLS alerts of its clients owns the certificate', async () => {

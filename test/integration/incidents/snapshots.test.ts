@@ -31,7 +31,6 @@ const answers: Record<string, Answer | 'healthy' | { gap: string }> = {
   'refused-password-reverts-a-neighbor': { object: 'Deployment kiosk', only: true },
   'one-replica-writes-to-demoted-database': {
     object: 'Deployment catalog-writer',
-    cause: 'workload.pods-stuck',
     only: true,
   },
   'one-restart-just-after-boot': 'healthy',

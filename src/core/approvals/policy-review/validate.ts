@@ -18,6 +18,7 @@ import { sequenceActionId } from '../../../contracts/remediation/sequence.ts';
 import { canAccessProject } from '../../../contracts/tenancy/project.ts';
 import { actions } from '../../actions/registry.ts';
 import { repeatChange } from '../../actions/workloads/repeat-change.ts';
+import { retiredCauses } from '../../diagnosis/causes/requests/registry.ts';
 import { probeCauses } from '../../diagnosis/causes/services/causes.ts';
 import { listKnownCauses } from '../../planning/cause-catalog.ts';
 import type { InventoryPorts } from '../../platform/access/tenancy/clusters.ts';
@@ -46,7 +47,13 @@ const vocabularies: Readonly<Record<string, { values: readonly string[]; open?: 
   'plan.origin': { values: [...Origin.options, 'requested'] },
   'plan.action': { values: actionIds, open: /^runbook\./ },
   'plan.cause': {
-    values: [...listKnownCauses().map(({ id }) => id), ...Object.keys(probeCauses), 'llm.other', 'external'],
+    values: [
+      ...listKnownCauses().map(({ id }) => id),
+      ...retiredCauses,
+      ...Object.keys(probeCauses),
+      'llm.other',
+      'external',
+    ],
     open: /^runbook\./,
   },
 };

@@ -54,28 +54,18 @@ export interface WithFixes<S extends FactSchemas> {
  * How much a finding says, from the most to the least. A finding gives way to one of an earlier category on the same path.
  *
  * - `cause`: the evidence shows it.
- * - `inferred`: it follows from the lack of another cause, so a likely change replaces it too.
+ * - `inferred`: it follows from the lack of another cause, so a likely change replaces it too. Its fixes are only options.
  * - `symptom`: it says how the failure shows.
  * - `unknown`: it only says where the failure shows.
  */
 export type Category = 'cause' | 'inferred' | 'symptom' | 'unknown';
 
-/**
- * What a cause takes for granted about its workload. `explain/refute.ts` has the observation that refutes each.
- *
- * - `answers-nobody`: it is silent to all its clients.
- * - `has-spare-cpu`: it could answer its probes if they were more patient.
- * - `affects-every-pod`: the fault is in the template, image or settings that its pods share.
- * - `fails-alone`: the fault is its own, and not that of its node. Every finding on a workload assumes this.
- */
-export type Assumption = 'answers-nobody' | 'has-spare-cpu' | 'affects-every-pod' | 'fails-alone';
-
 /** How findings of a cause rank against others. */
 export interface RankingHints {
   /** The default is `cause`. */
   readonly category?: Exclude<Category, 'cause'>;
-  /** A finding is dropped if an observation refutes this. */
-  readonly assumes?: Assumption;
+  /** Set if the fault is in what the pods of a workload share, so that a working replica rules it out. */
+  readonly affectsEveryPod?: true;
   /** Causes that are consequences of this one, if they are found on the same object or on one that it `affects`. */
   readonly explains?: readonly string[];
   /** Set if the problem only blocks new pods and therefore cannot explain failures of running pods. */
@@ -85,8 +75,6 @@ export interface RankingHints {
    * A category cannot say this, because it differs between the findings of one cause.
    */
   readonly canComeFromRelease?: (analysis: AnalysisResult) => boolean;
-  /** Says why a finding is only a guess, as a clause. A fix that rests on nothing else is then not recommended. */
-  readonly describeGuess?: (analysis: AnalysisResult) => string | undefined;
   /** Set if it only affects traffic from outside the cluster. Links cannot say this, because callers are often unknown. */
   readonly isPeripheral?: true;
 }

@@ -71,12 +71,20 @@ export function deriveActionCalls({ analysis, cluster, guardrails }: FindingCont
 
 type Call = FixValues & { id: string };
 
-/** Lists the calls that undo the changes that are only context. They are planned if a user asks. */
-export const listOptionalCalls = ({ analysis: { suspects = [] }, cluster }: FindingContext): SourcedCall[] =>
-  suspects
+/** Lists the options of a finding, and the calls that undo the changes that are only context. They are planned if a user asks. */
+export function listOptionalCalls({
+  analysis: { suspects = [], options = [] },
+  cluster,
+}: FindingContext): SourcedCall[] {
+  const undoCalls = suspects
     .filter((suspect) => !listBlamed({ suspects }).includes(suspect))
-    .flatMap((suspect) => listUndoCalls(suspect, cluster))
-    .map((call) => toSourcedCall({ ...call, source: 'earlier' }));
+    .flatMap((suspect) => listUndoCalls(suspect, cluster));
+  const reason = 'The evidence does not show that this helps. It is a mitigation, which does not remove the cause.';
+  return [
+    ...undoCalls.map((call) => toSourcedCall({ ...call, source: 'earlier' })),
+    ...options.map((call) => toSourcedCall({ ...call, source: 'estimate', reason })),
+  ];
+}
 
 function toSourcedCall({ source = 'state', ...call }: Call): SourcedCall {
   const action = findAction(call.id);

@@ -14,7 +14,7 @@ import { lifecycleCauses } from './lifecycle/registry.ts';
 import { metricCauses } from './metrics/registry.ts';
 import { networkCauses } from './network/registry.ts';
 import { nodeCauses } from './node/registry.ts';
-import { requestCauses } from './requests/registry.ts';
+import { failureStartsHere, requestCauses, retiredCauses } from './requests/registry.ts';
 import { rolloutCauses } from './rollout/registry.ts';
 import { scalingCauses } from './scaling/registry.ts';
 import { schedulingCauses } from './scheduling/registry.ts';
@@ -41,7 +41,10 @@ export const causes: readonly Cause[] = [
   suspectChange,
 ];
 
-const byId = new Map(causes.map((cause) => [cause.id, cause]));
+const byId = new Map([
+  ...causes.map((cause) => [cause.id, cause] as const),
+  ...retiredCauses.map((id) => [id, failureStartsHere] as const),
+]);
 /** Returns the cause with an id, if there is one. */
 export const getCause = (id: string): Cause | undefined => byId.get(id);
 /** Returns how much the cause of a result says. */

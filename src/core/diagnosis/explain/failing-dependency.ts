@@ -43,14 +43,14 @@ export const explainByFailingDependency: Explainer<Component> = (failure) => {
   const check = findAddressCheck(cluster, callee.address);
   const isConfirmed = check?.result === 'fails';
   const isGuess = callee.isAssumed && !isConfirmed;
-  const server = isGuess ? `a dependency, probably ${name},` : name;
-  const external = isGuess ? `An external dependency, probably ${name},` : `External dependency ${name}`;
+  if (isGuess && certificate === undefined) return undefined;
+  const server = isGuess ? 'a dependency' : name;
   // A check that has just failed shows that the fault goes on, even if nothing logs it any longer.
   const endedAt = isConfirmed ? undefined : error.endedAt;
   const present = isTimeout(error) ? 'does not answer in time' : 'is failing';
   const question = endedAt ? 'had an outage' : 'has an outage, and check for firewall changes';
   const advice = certificate
-    ? `For ${name}, ${certificate.advice}`
+    ? `For ${isGuess ? 'that dependency' : name}, ${certificate.advice}`
     : `Ask the owner of ${name} whether it ${question}${isWorkload(source) ? '. It is outside the cluster' : ''}`;
   return {
     cause: dependencyFailing,
@@ -58,7 +58,7 @@ export const explainByFailingDependency: Explainer<Component> = (failure) => {
     object: (certificate?.reason === 'expired' && callee.component?.resource) || source.resource,
     title: certificate
       ? `The TLS certificate of ${server} is refused: ${certificate.reason}`
-      : `${external} ${endedAt ? describeEndedFailure(endedAt) : present}`,
+      : `External dependency ${name} ${endedAt ? describeEndedFailure(endedAt) : present}`,
     // A check of the address confirms what the error only suggests.
     confidence: !hasImpact ? 'weak' : isConfirmed ? 'confirmed' : isGuess ? 'possible' : 'likely',
     evidence: [

@@ -14,7 +14,6 @@ import { isAboutContainer } from '../../evidence/logs/error-kinds.ts';
 import { listNewPatterns, type WorkloadPattern } from '../../evidence/logs/workload-patterns.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import type { Workload } from '../graph/workload.ts';
-import { minWorkedSeconds } from './explanation.ts';
 
 /** Some pods that fail, and one with the same template that works. */
 interface Replicas {
@@ -23,11 +22,13 @@ interface Replicas {
   evidence: Evidence;
 }
 
+/** Pods that started within this time of each other have read the same settings. */
+const sameStartSeconds = 10;
 /** A replica that has logged the same error this often is not working either. */
 const minReplicaErrors = 3;
 
 /** Lists the new errors of a workload. A warning counts if it reports a failed request. */
-export const listNewErrors = (cluster: ClusterState, { view }: Workload): WorkloadPattern[] =>
+const listNewErrors = (cluster: ClusterState, { view }: Workload): WorkloadPattern[] =>
   listNewPatterns(cluster, view).filter(({ severity, entry }) => severity !== 'warning' || (entry.status ?? 0) >= 500);
 
 const isLoggedBy = ({ logs, templates }: WorkloadPattern, pod: Pod): boolean =>
@@ -58,7 +59,7 @@ export function compareReplicas(cluster: ClusterState, workload: Workload): Repl
   // A pod that started last and never worked may have read a newer ConfigMap or Secret, as its replacement would.
   const hasWorked = (pod: Pod) => (isReady(pod) ? errors.some(({ since }) => since) : hasLostReadiness(pod));
   const isNewest = (pod: Pod) =>
-    rest.every((other) => secondsBetween(getStartTime(other), getLoadTime(cluster, workload, pod)) > minWorkedSeconds);
+    rest.every((other) => secondsBetween(getStartTime(other), getLoadTime(cluster, workload, pod)) > sameStartSeconds);
   if (failing.some((pod) => !hasWorked(pod) && isNewest(pod))) return undefined;
   const names = failing.map(({ metadata }) => metadata.name).join(', ');
   const message = `works with the same template; of ${view.pods.length} replicas, the failure is only in ${names}`;

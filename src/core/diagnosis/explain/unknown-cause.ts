@@ -7,9 +7,13 @@ import { failureStartsHere } from '../causes/requests/registry.ts';
 import { isThrottled, runsCode } from '../graph/aws.ts';
 import { isAwsComponent } from '../graph/aws-component.ts';
 import { isCertainlyFailing, isFailing, isReported } from '../graph/component.ts';
+import { isMeasuredToFail } from '../graph/signals.ts';
 import { isWorkload, type Workload } from '../graph/workload.ts';
-import { adviseOnAwsAccess } from './aws-access.ts';
+import { isSymptomOnly } from '../hypothesis.ts';
+import type { Failure } from '../locate.ts';
+import { adviseOnAwsAccess, adviseOnSecurityGroup } from './aws-access.ts';
 import {
+  describeAddress,
   describeEndedFailure,
   type Explanation,
   quoteError,
@@ -17,14 +21,42 @@ import {
   quoteObservations,
   type RunningFailure,
 } from './explanation.ts';
+import { explainByFailingDependency } from './failing-dependency.ts';
+
+/** Says what shows at the located source, which may be no more than a single error. */
+export function describeUnexplained(running: RunningFailure, { reason, source }: Failure): Explanation | undefined {
+  // Without an alert or failing requests, errors that nothing explains are only a reason not to call their workload healthy.
+  if (reason === 'errors' || (reason === 'report' && source.results.length > 0)) return undefined;
+  const [error] = source.errors.length === 0 && !source.isUnready ? source.rareErrors : [];
+  if (error === undefined || source.results.length > 0)
+    return source === running.source && canBeSource(running) ? describeSource(running) : undefined;
+  const relays = source === running.source ? running.relays : [...running.relays, running.source];
+  const failure = { ...running, relays, source, error, callee: error.callee };
+  return explainByFailingDependency(failure) ?? describeSource(failure);
+}
+
+/** A rule that describes a symptom knows more, unless the error shows which connection may be blocked. */
+function canBeSource(failure: RunningFailure): boolean {
+  const { cluster, source, relays, backlog } = failure;
+  if (source.results.some(isSymptomOnly)) return adviseOnSecurityGroup(failure) !== undefined;
+  // What an alarm measures is no finding by itself.
+  if (!isWorkload(source))
+    return (
+      source.errors.length > 0 ||
+      (relays.length > 0 && source.observations.some((item) => item.type === 'signal' && item.isWorse))
+    );
+  const { view } = source;
+  const isRunning = view.unready.length + view.problems.length === 0;
+  return isMeasuredToFail(cluster, view) || (isRunning && (isFailing(source) || backlog !== undefined));
+}
 
 /** Says where a failure starts and what shows there, if nothing says why. A silent dependency may still be at fault. */
-export function describeSource(failure: RunningFailure): Explanation {
-  const { source, relays, error } = failure;
+function describeSource(failure: RunningFailure): Explanation {
+  const { source, relays, error, callee, backlog } = failure;
   // A managed service has no log, so only its client can state the reason.
   const reported = isAwsComponent(source) && !error ? relays.at(-1)?.errors[0] : undefined;
   const { title, advice } = wordFailure(failure, reported !== undefined);
-  const shown = quoteFailure(failure, source);
+  const shown = [...quoteFailure(failure, source), ...(backlog ? [backlog] : [])];
   const others = source.errors.filter((item) => item !== error).map((item) => quoteError(failure, item));
   const signals = quoteObservations(source, ({ type }) => ['signal', 'event', 'check'].includes(type));
   return {
@@ -35,6 +67,7 @@ export function describeSource(failure: RunningFailure): Explanation {
     evidence: [
       ...shown,
       ...(reported ? [quoteError(failure, reported)] : []),
+      ...(callee?.isAssumed ? describeAddress(callee) : []),
       ...(isWorkload(source) ? describeFailingPods(failure, source) : []),
       ...others.slice(0, 1),
       ...signals.filter(({ message }) => message !== shown[0]?.message).slice(0, 3),
@@ -54,7 +87,7 @@ const errorName = /\b[A-Z]\w{1,40}(?:(?:\.[A-Z]\w{1,60}){1,3}|Error|Exception)\b
  * @param isReportedByClient - Whether a client has logged a reason that the source cannot log.
  */
 function wordFailure(
-  { source, relays, error, callee }: RunningFailure,
+  { source, relays, error, callee, backlog }: RunningFailure,
   isReportedByClient: boolean,
 ): { title: string; advice: string } {
   const { name } = source.resource;
@@ -66,7 +99,7 @@ function wordFailure(
       title: `DNS lookups of ${name} ${ended || 'fail'}`,
       advice: `Check the DNS server that ${name} uses, the network path to it, and the name servers of the name that was looked up`,
     };
-  const called = callee?.component?.resource.name;
+  const called = callee?.isAssumed ? undefined : callee?.component?.resource.name;
   if (called)
     return {
       title: `Calls from ${name} to ${called} ${ended || 'fail'}`,
@@ -83,6 +116,11 @@ function wordFailure(
     return {
       title: `${name} is throttled`,
       advice: `Find the limit at which ${name} throttles requests. One key, partition or short burst can reach it`,
+    };
+  if (backlog && !error)
+    return {
+      title: `Work is waiting in ${name}`,
+      advice: `Find out whether the consumers of ${name} are busy or have stopped`,
     };
   const question = error ? 'what this log line means' : 'why it fails';
   return {

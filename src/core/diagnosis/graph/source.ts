@@ -152,8 +152,8 @@ function canAffect(from: Component, { to, basis }: Edge): boolean {
 
 /**
  * Whether the evidence refutes that the fault of a dependency is behind the failure of a caller: no error of the caller
- * is about a call, and the dependency still serves or has been failing for long. Unlike a cause that `explain/refute.ts`
- * drops, the fault itself is real and is still reported.
+ * is about a call, and the dependency still serves or has been failing for long.
+ * The fault itself is real, and is still reported.
  */
 export const isBystander = (dependency: Component, caller: Component): boolean =>
   dependency !== caller &&

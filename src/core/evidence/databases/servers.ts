@@ -79,10 +79,6 @@ export const isDatabaseOnPath = (
 export const listDatabaseReads = (cluster: ClusterState, workloads: readonly KubeObject[]): DatabaseRead[] =>
   (cluster.databases ?? []).filter((read) => isDatabaseOnPath(cluster, workloads, read));
 
-/** Lists what was read from the database that a workload runs itself. */
-export const listOwnDatabaseReads = (cluster: ClusterState, workload: KubeObject): DatabaseRead[] =>
-  (cluster.databases ?? []).filter((read) => findDatabaseWorkload(cluster, read) === workload);
-
 /** Whether others use a workload as their database. If it is also a database's client, it is a pooler or proxy. */
 export const isUsedAsDatabase = (cluster: ClusterState, workload: KubeObject): boolean =>
   listOwnServices(cluster, workload).some(

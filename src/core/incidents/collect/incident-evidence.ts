@@ -24,7 +24,6 @@ import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
 import { loadRefusedWrites } from '../refused-writes.ts';
-import { addEarlierAnswers } from './earlier-answers.ts';
 import { storeState } from './shared-read.ts';
 
 type EvidencePorts = Pick<
@@ -89,7 +88,7 @@ export async function addIncidentEvidence(
     ...released.map((workload) => listCommitRanges(context, workload)),
   ]);
   const commits = ranges.flat();
-  const record = await addEarlierAnswers(ports, incident, commits.length === 0 ? withLogs : { ...withLogs, commits });
+  const record = commits.length === 0 ? withLogs : { ...withLogs, commits };
   return record === shared ? state : storeState(objects, record);
 }
 

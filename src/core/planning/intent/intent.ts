@@ -1,7 +1,6 @@
 // Tells a change that did what its author wanted from one that broke something. Neither the names of settings nor the
 // words of a reason can tell, so this looks at behavior: a deliberate change stops or refuses work, and nothing malfunctions.
 
-import { stemmer } from 'stemmer';
 import { type Intent, intendedAnnotation, type ReleasePart } from '../../../contracts/changes/revert.ts';
 import { listParts, type Suspect } from '../../../contracts/changes/suspect.ts';
 import type { Json } from '../../../contracts/common/json.ts';
@@ -119,7 +118,7 @@ function findIntent(
         advisesAgainstRevert: refusal.advisesAgainstRevert && (reason !== undefined || !parts.some(changesImage)),
       });
   }
-  if (suspect.reason === 'dangling' || failures.some((failure) => malfunctions(cluster, failure, parts, reason)))
+  if (suspect.reason === 'dangling' || failures.some((failure) => malfunctions(cluster, failure, parts)))
     return undefined;
   const unavailable = failures.find((failure) => findAnswer(cluster, failure, parts, [unavailableStatus]));
   if (unavailable !== undefined)
@@ -233,14 +232,9 @@ function findAnswer(
   const { count, shareOfRequests, shareOfFailures } = answerLimits;
   if (matching.length >= Math.max(count, statuses.length * shareOfRequests, failed.length * shareOfFailures))
     return matching[0];
-  // Without an access log, the probe or the new text can still name the status.
-  const written = parts
-    .flatMap(({ fields = [] }) => fields)
-    .map(({ after }) => (typeof after === 'string' ? after : ''));
-  const isNamed = (status: number) =>
-    (readErrorText(cluster, workload).includes(`statuscode: ${status}`) && !parts.some(changesProbe)) ||
-    (failed.length === 0 && written.some((value) => value.split(/[^\w.:-]+/).includes(String(status))));
-  return wanted.find(isNamed);
+  // Without an access log, the probe can still report the status.
+  const reported = parts.some(changesProbe) ? '' : readErrorText(cluster, workload);
+  return wanted.find((status) => reported.includes(`statuscode: ${status}`));
 }
 
 const changesImage = ({ fields = [] }: ReleasePart): boolean => fields.some(({ path }) => path.at(-1) === 'image');
@@ -248,29 +242,13 @@ const changesImage = ({ fields = [] }: ReleasePart): boolean => fields.some(({ p
 const changesProbe = ({ fields = [] }: ReleasePart): boolean =>
   fields.some(({ path }) => path.some((key) => /Probe$|^(?:ports|resources)$/.test(String(key))));
 
-/**
- * Whether a workload shows a defect: a wrong probe, a known kind of error, or errors that come with its failed requests
- * and that the stated reason does not announce.
- */
-function malfunctions(
-  cluster: ClusterState,
-  failure: StagedWorkload,
-  parts: readonly ReleasePart[],
-  reason = '',
-): boolean {
+/** Whether a workload shows a defect: a wrong probe, a known kind of error, or errors that come with its failed requests. */
+function malfunctions(cluster: ClusterState, failure: StagedWorkload, parts: readonly ReleasePart[]): boolean {
   if (failure.stages.has('not-ready') && parts.some(changesProbe)) return true;
   if (listSignals(cluster, failure).some(({ kind }) => kind !== 'requests-failed')) return true;
   const lines = listCurrentLines(cluster, failure.view);
-  const announced = listStems(reason);
-  const errors = lines.filter(
-    ({ level, request, line }) =>
-      level === 'error' && !request && !listStems(line).some((stem) => announced.includes(stem)),
-  );
+  const errors = lines.filter(({ level, request }) => level === 'error' && !request);
   const failedRequests = lines.filter(({ request }) => request && request.status >= 400);
   // Most applications always log a few errors.
   return errors.length >= Math.max(answerLimits.count, failedRequests.length / 2);
 }
-
-/** Shorter words are mostly grammar. */
-const listStems = (text: string): string[] =>
-  (text.toLowerCase().match(/[a-z]{5,30}/g) ?? []).map((word) => stemmer(word));

@@ -291,11 +291,18 @@ describe('the result', () => {
   test.each<[report: string, title: RegExp, advice: RegExp, ...Edit[]]>([
     ['database-behind-a-proxy', /^tiles-db is saturated, since DatabaseConnections rose/, /concurrency of tiles/],
     ['slow-queries-hold-the-database', /^maps is saturated: CPUUtilization is at 99 %/, /Find the queries/],
-    ['workers-stop-polling', /^mailer has stopped taking work/, /^Redeploy/, worker],
   ])('of %s names the resource and what to do', async (name, title, advice, ...edits) => {
     const [finding] = (await collect(name, ...edits)).result().findings;
     expect(finding?.cause.title).toMatch(title);
     expect(finding?.actions[0]?.message).toMatch(advice);
+  });
+
+  test('of workers-stop-polling shows the idle consumer, whose redeployment is an option', async () => {
+    const [finding] = (await collect('workers-stop-polling', worker)).result().findings;
+    expect(finding?.evidence[1]?.message).toMatch(/^CPUUtilization fell/);
+    expect(finding?.actions.filter(({ executable, onRequest }) => executable || onRequest)).toMatchObject([
+      { id: 'ecs.redeploy', target: { name: 'mailer' }, onRequest: true },
+    ]);
   });
 
   test.each<[report: string, first: RegExp]>([

@@ -98,7 +98,9 @@ function investigate({
     actions.filter(({ id, executable }) => executable && isRevertAction(id)),
   );
   const plan = selected && 'plan' in selected ? selected.plan : undefined;
-  const optional = finding?.actions.filter(({ onRequest }) => onRequest).map(({ message }) => message);
+  const optional = finding?.actions.flatMap(({ source, onRequest, message }) =>
+    onRequest && source !== 'estimate' ? [message] : [],
+  );
   return { record, finding, plan, optional, fixes: fixes.map(({ message }) => message) };
 }
 
@@ -871,7 +873,7 @@ it('undoes a new image before it estimates a larger memory limit', () => {
   expect(plan?.action.id).toBe('change.revert');
 });
 
-it('restarts a hung server, and does not revert an old release of its caller', () => {
+it('does not revert an old release of the caller of a silent server', () => {
   const objects = [
     ...appWithService('front', { env: { ORDERS_URL: 'http://orders:80' } }),
     ...appWithService('orders'),
@@ -886,10 +888,7 @@ it('restarts a hung server, and does not revert an old release of its caller', (
   const release = updated(find(objects, 'Deployment', 'front'), 3600, ({ spec }) => {
     spec.template.spec.containers[0].image = 'registry.example/shop/cart:1.4.1';
   });
-  const { finding } = investigate({ objects, changes: [release], reads });
-  expect(finding?.actions.flatMap(({ executable, message }) => (executable ? message : []))).toEqual([
-    'Restart orders',
-  ]);
+  expect(investigate({ objects, changes: [release], reads }).plan).toBeUndefined();
 });
 
 it('follows a queue to a worker that has no Service', () => {
@@ -1259,8 +1258,8 @@ describe('a change that may have been intended', () => {
   it.each<[string, Release]>([
     ['answers 503 without a stated reason', { changed: 'front', logs: { front: [answer(503)] } }],
     [
-      'logs the error that its reason announces',
-      { changed: 'front', reason: 'pause refunds', logs: { front: ['ERROR refunds are off', answer(500)] } },
+      'logs no error, and has a stated reason',
+      { changed: 'front', reason: 'pause refunds', logs: { front: [answer(500)] } },
     ],
   ])('is undone after a confirmation if the server %s', (_, situation) => {
     expect(release(situation).plan?.toConfirm).toEqual([expect.stringContaining('may have been intended')]);
@@ -1277,8 +1276,8 @@ describe('a change that may have been intended', () => {
       },
     ],
     [
-      'logs a defect',
-      { changed: 'front', reason: 'tidy up', logs: { front: ['ERROR division by zero', answer(500)] } },
+      'logs a defect in the words of its stated reason',
+      { changed: 'front', reason: 'tidy up the division', logs: { front: ['ERROR division by zero', answer(500)] } },
     ],
     [
       'is itself refused',

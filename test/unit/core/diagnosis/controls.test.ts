@@ -6,7 +6,6 @@ import { listBlamed } from '../../../../src/contracts/changes/suspect.ts';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import type { ClusterStateRecord, RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import { activity } from '../../../support/builders/databases.ts';
 import { type Repeated, timedLog } from '../../../support/builders/logs.ts';
 import { cluster, object } from '../../../support/builders/network.ts';
 import { node } from '../../../support/builders/nodes.ts';
@@ -397,69 +396,13 @@ describe('a release that changes the ports of a container', () => {
 describe('a server that some calls do not reach', () => {
   const timeout = 'ERROR dial tcp db:8080: i/o timeout';
   const request = (path: string, status: number) => `10.0.0.# - - [x] "GET ${path} HTTP/1.1" ${status} 17 "-" "curl"`;
-  const stopsWorking = (line: string): Repeated[] => [
-    ['INFO order # stored', 300, 100],
-    [line, 96, 0],
-  ];
-  const serves = (path: string): Repeated[] => [
-    [request('/posts', 200), 300, 100],
-    [request('/posts', 500), 96, 0],
-    [timeout, 96, 0],
-    [request(path, 200), 95, 0, 15],
-  ];
   const tcpProbe = { readinessProbe: { tcpSocket: { port: 8080 } }, livenessProbe: undefined };
-  const identity = { engine: 'mysql', host: 'db', service: { namespace: 'shop', name: 'db' } } as const;
-  const failedRead = { databases: [{ ...identity, result: { is: 'unknown', reason: 'timed out' } as const }] };
   const client = (log: Repeated[]): App => ({ container: env({ DB_URL: 'mysql://db:8080/shop' }), state: { log } });
   const db = { container: tcpProbe };
 
-  test.for<[string, Repeated[], App]>([
-    ['its client still answers some requests of the route that fails', serves('/posts'), db],
-    ['its client still does its work', [...stopsWorking(timeout), ['INFO order # stored', 95, 0, 9]], db],
-    [
-      'it passes a probe that runs a command',
-      stopsWorking(timeout),
-      { container: { ...tcpProbe, readinessProbe: { exec: { command: ['mysqladmin', 'ping'] } } } },
-    ],
-    ['it passes an HTTP probe', stopsWorking(timeout), {}],
-    [
-      'it accepts the connections of a probe, while those of its client are refused',
-      stopsWorking('ERROR dial tcp db:8080: connect: connection refused'),
-      db,
-    ],
-    ['it has just logged an answer', stopsWorking(timeout), { ...db, state: { log: [[request('/rows', 200), 9, 9]] } }],
-  ])('is not restarted if %s', ([, log, server]) => {
-    expect(investigate({ cart: client(log), db: server }, failedRead).fixes).toEqual([]);
-  });
-
-  test.for([
-    ['since its client began to fail', 40, []],
-    ['only before that', 200, [expect.stringContaining('Restart db')]],
-  ] as const)('is weighed by an earlier answer to Mendgate %s', ([, age, fixes]) => {
-    const result = { is: 'unknown', reason: 'timed out', answeredAt: addSeconds(collectedAt, -age) } as const;
-    const databases = [{ ...identity, result }];
-    expect(investigate({ cart: client(stopsWorking(timeout)), db }, { databases }).fixes).toEqual(fixes);
-  });
-
-  test('does not get its client restarted, if that reaches it at times', () => {
-    const databases = [{ ...identity, result: activity([]) }];
-    expect(investigate({ cart: client(serves('/posts')), db }, { databases }).fixes).toEqual([]);
-  });
-
-  test.for<[string, Repeated[], App]>([
-    ['only another route of its client works', serves('/about'), db],
-    [
-      'only a probe of another port passes',
-      stopsWorking(timeout),
-      { container: { ...tcpProbe, livenessProbe: { httpGet: { port: 9090 } } } },
-    ],
-  ])('is restarted if %s', ([, log, server]) => {
-    const { fixes } = investigate({ cart: client(log), db: server }, failedRead);
-    expect(fixes).toEqual([expect.stringMatching(/^workload.restart: .*db/)]);
-  });
-
   test.for<[string, App]>([
     ['answers a probe', {}],
+    ['only accepts connections', db],
     ['has just been restarted', { ...db, release: { age: 40 } }],
   ])("is not blamed on its client's image if it %s", ([, server]) => {
     const log: Repeated[] = [

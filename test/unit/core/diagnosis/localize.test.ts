@@ -103,11 +103,14 @@ async function investigate(apps: Record<string, App>, others: KubeObject[] = [],
   return {
     title: findings[0]?.cause.title,
     evidence: findings[0]?.evidence
-      .slice(0, 3)
+      .slice(0, 4)
       .map(({ message }) => message)
       .join('\n'),
     fixes: findings.flatMap(({ object: subject, actions }) =>
       actions.flatMap(({ id, executable, target = subject }) => (executable ? `${id} ${target.name}` : [])),
+    ),
+    options: findings.flatMap(({ actions }) =>
+      actions.flatMap(({ id, onRequest, target }) => (onRequest && target ? `${id} ${target.name}` : [])),
     ),
   };
 }
@@ -137,7 +140,9 @@ const bug = javaTrace('java.lang.NullPointerException: coupon is null');
 describe('what the errors say', () => {
   test('the exception of the innermost workload is quoted, and not the access line of the alerting one', async () => {
     const error = javaTrace('java.lang.ArithmeticException: Rounding necessary');
-    expect(await investigate({ front: front(toOrders), orders: orders(toDatabase, error), db: database })).toEqual({
+    expect(
+      await investigate({ front: front(toOrders), orders: orders(toDatabase, error), db: database }),
+    ).toMatchObject({
       title: 'orders is failing for an unknown reason',
       evidence: expect.stringContaining('ArithmeticException: Rounding necessary'),
       fixes: [],
@@ -219,31 +224,25 @@ describe('what the errors say', () => {
   });
 
   test.for([
-    [
-      'a status',
-      javaTrace('shop.HttpException: server returned 503'),
-      'An external dependency, probably api.psp.example, is failing',
-    ],
+    ['a status', javaTrace('shop.HttpException: server returned 503'), 'orders is failing for an unknown reason'],
     [
       'a timeout',
       javaTrace('java.net.SocketTimeoutException: Read timed out'),
-      'An external dependency, probably api.psp.example, does not answer in time',
+      'orders is failing for an unknown reason',
     ],
     [
       'a certificate',
       'ERROR pay: x509: certificate has expired',
-      'The TLS certificate of a dependency, probably api.psp.example, is refused: expired',
+      'The TLS certificate of a dependency is refused: expired',
     ],
-  ] as const)(
-    '%s without a host is laid on the only address that fits, and nothing is planned',
-    async ([, error, title]) => {
-      const app = orders({ ...toDatabase, GATEWAY: 'https://api.psp.example/v1' }, error);
-      expect(await investigate({ front: front(toOrders), orders: app, db: database })).toMatchObject({
-        title,
-        fixes: [],
-      });
-    },
-  );
+  ] as const)('%s without a host shows the only address that fits, but does not blame it', async ([, error, title]) => {
+    const app = orders({ ...toDatabase, GATEWAY: 'https://api.psp.example/v1' }, error);
+    expect(await investigate({ front: front(toOrders), orders: app, db: database })).toMatchObject({
+      title,
+      evidence: expect.stringContaining('api.psp.example'),
+      fixes: [],
+    });
+  });
 
   test('no address is named if two fit', async () => {
     const env = { GATEWAY: 'https://api.psp.example', MAILER: 'https://api.mail.example' };
@@ -256,72 +255,34 @@ describe('what the errors say', () => {
   test('the expired certificate of a pooler is named, although its address shows no TLS', async () => {
     const app = orders({ DB_HOST: 'pooler' }, 'ERROR search: x509: certificate has expired or is not yet valid');
     const result = await investigate({ front: front(toOrders), orders: app, pooler: { port: 6432 } });
-    expect(result.title).toBe('The TLS certificate of a dependency, probably pooler, is refused: expired');
+    expect(result.title).toBe('The TLS certificate of a dependency is refused: expired');
+    expect(result.evidence).toContain('points to pooler');
   });
 });
 
-describe('a refused password', () => {
-  const refusal = 'ERROR redis: WRONGPASS invalid username-password pair';
-  const run = (client: App, server: App) =>
-    investigate({
-      front: front(toOrders),
-      orders: orders({ CACHE: 'redis://cache:6379' }, refusal, { secret: 'cache-auth', ...client }),
-      cache: { port: 6379, secret: 'cache-auth', ...server },
-    });
-
-  test('the client is restarted if only the server has read the Secret since', async () => {
-    expect(await run({}, { startedAgo: onset })).toMatchObject({
-      title: 'cache refuses the password that orders read from Secret cache-auth',
-      fixes: ['workload.restart orders'],
-    });
-  });
-
-  test('another client is restarted if only the server still logs refusals', async () => {
-    const env = { DATABASE_URL: 'postgres://db:5432/shop' };
-    const log = [
-      always('LOG: checkpoint complete', 30),
-      lately('FATAL: password authentication failed for user "shop"'),
-    ];
-    const { fixes } = await investigate({
-      front: { ...front(env, lately(access(500), 4, 30)), secret: 'db-auth', startedAgo: 40 },
-      mailer: { env, secret: 'db-auth' },
-      db: {
-        ...database,
-        log,
-        secret: 'db-auth',
-        spec: { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'db' } }] },
-      },
-    });
-    expect(fixes).toEqual(['workload.restart mailer']);
-  });
-
-  test('the server is restarted if only the client has', async () => {
-    expect((await run({ startedAgo: onset, log: [lately(refusal)] }, {})).fixes).toEqual(['workload.restart cache']);
-  });
-
-  test('nothing is restarted if both have', async () => {
-    expect((await run({ startedAgo: onset, log: [lately(refusal)] }, { startedAgo: onset })).fixes).toEqual([]);
-  });
-
+describe('a refused login', () => {
   test.for([
-    ['for a user', { LDAP_URL: 'ldap://db:389' }, 'ERROR login: [LDAP: error code 49 - Invalid Credentials]'],
-    ['for its origin', toDatabase, 'ERROR pq: no pg_hba.conf entry for host "10.1.0.13", user "shop", database "shop"'],
-  ] as const)('nothing is restarted for a login that is refused %s', async ([, env, error]) => {
-    const db = { port: 'LDAP_URL' in env ? 389 : 5432 };
-    const result = await investigate({ front: front(toOrders), orders: orders(env, error, { secret: 'auth' }), db });
-    expect(result.fixes).toEqual([]);
+    'ERROR pq: password authentication failed for user "shop"',
+    'ERROR pq: FATAL: role "shop" is not permitted to log in',
+  ])('is quoted, and a restart is only an option: %s', async (error) => {
+    const apps = { front: front(toOrders), orders: orders(toDatabase, error, { secret: 'db-auth' }), db: database };
+    expect(await investigate(apps)).toMatchObject({
+      title: expect.not.stringContaining('password'),
+      evidence: expect.stringContaining(error),
+      fixes: [],
+      options: expect.arrayContaining(['workload.restart orders']),
+    });
   });
 
-  test.for([
-    ['10.1.0.12', ['workload.restart front']],
-    ['203.0.113.9', []],
-  ] as const)('if only the server logs it, the client at %s gets %j', async ([address, fixes]) => {
-    const log = [lately(`[Warning] Access denied for user 'shop'@'${address}' (using password: YES)`)];
+  test('shows when each side has read its Secret', async () => {
+    const refusal = 'ERROR redis: WRONGPASS invalid username-password pair';
     const result = await investigate({
-      front: { ...front({ DB_HOST: 'db' }), secret: 'db-auth' },
-      db: { port: 3306, log },
+      front: front(toOrders),
+      orders: orders({ CACHE: 'redis://cache:6379' }, refusal, { secret: 'cache-auth' }),
+      cache: { port: 6379, secret: 'cache-auth', startedAgo: onset },
     });
-    expect(result).toMatchObject({ evidence: expect.stringContaining('Access denied'), fixes });
+    expect(result.evidence?.match(/read Secret cache-auth when it started/g)).toHaveLength(2);
+    expect(result.options).toEqual(['workload.restart orders', 'workload.restart cache']);
   });
 });
 
@@ -340,111 +301,68 @@ describe('a Job that has just started', () => {
   const run = (objects: KubeObject[], error = 'ERROR pq: canceling statement due to lock timeout') =>
     investigate({ front: front(toOrders), orders: orders(toDatabase, error), db: database }, objects);
 
-  test('is suspended if it uses the database that requests wait for', async () => {
+  test('is shown if it uses the database that requests wait for, and can be suspended', async () => {
     expect(await run(job(onset + 5))).toMatchObject({
-      title: 'Job backfill is probably holding up db',
-      fixes: ['job.suspend backfill'],
+      title: 'Calls from orders to db fail',
+      evidence: expect.stringMatching(/lock timeout.*is still running, and connects to .*db/s),
+      fixes: [],
+      options: expect.arrayContaining(['job.suspend backfill']),
     });
   });
 
-  test('is evicted instead if it is a bare pod', async () => {
+  test('can be evicted instead if it is a bare pod', async () => {
     const pods = job(onset + 5).slice(1);
     const bare = pods.map((item) => ({ ...item, metadata: { ...item.metadata, ownerReferences: [] } }));
-    expect((await run(bare)).fixes).toEqual(['pod.evict backfill-x7k2p']);
+    expect((await run(bare)).options).toContain('pod.evict backfill-x7k2p');
   });
 
   test.for([
-    ['started long before', () => run(job(5000))],
-    ['started afterwards', () => run(job(30))],
-    ['uses something else', () => run(job(onset + 5, {}))],
-    ['runs beside a bug', () => run(job(onset + 5), bug)],
-    ['cannot cause the error', () => run(job(onset + 5), 'ERROR pq: relation "carts" does not exist')],
-  ] as const)('is left alone if it %s, and the database is not restarted', async ([, start]) => {
-    expect((await start()).fixes).toEqual([]);
+    ['started long before', job(5000)],
+    ['started afterwards', job(30)],
+    ['uses something else', job(onset + 5, {})],
+  ] as const)('is not offered if it %s', async ([, objects]) => {
+    expect((await run(objects)).options).not.toContain('job.suspend backfill');
   });
 });
 
-describe('demand and capacity', () => {
+describe('what is only seen around a failure is shown, and its remedy is an option', () => {
   const timeout = 'ERROR Get "http://orders:8080/pay": context deadline exceeded';
+  const stopped = [earlier('INFO order stored')];
   const busy = [earlier(access(200)), lately(access(200), 2), lately(access(504), 0.5), lately(timeout, 0.5)];
-  const working: App = { port: 8080, env: toDatabase, log: [always('INFO order stored')] };
-
-  test('more requests get more replicas, although the last lines of the log are all from after the onset', async () => {
-    const log = busy.map((item) => (item.to === 0 ? item : { ...item, from: 2400 }));
-    expect(await investigate({ front: front(toOrders, ...log), orders: working, db: database })).toEqual({
-      title: 'orders gets more requests than it can serve',
-      evidence: expect.stringMatching(/requests rose to 1\d\d a minute, 15 before/),
-      fixes: ['workload.scale orders'],
-    });
-  });
-
-  test('retries against a silent server are no demand', async () => {
-    const log = [earlier(access(200)), lately(access(504), 1.4), lately(timeout, 1.4)];
-    const result = await investigate({
-      front: front(toOrders, ...log),
-      orders: { port: 8080, log: [earlier('INFO order stored')] },
-    });
-    expect(result.fixes).toEqual(['workload.restart orders']);
-  });
-
-  test('a workload that waits for an unknown server gets no more replicas', async () => {
-    const log = busy.map((item) => (item.to === 0 ? item : { ...item, from: 2400 }));
-    const waiting = orders(toDatabase, 'ERROR canceling statement due to statement timeout');
-    expect((await investigate({ front: front(toOrders, ...log), orders: waiting, db: database })).fixes).toEqual([]);
-  });
-
   const toQueue = { BROKER: 'amqp://broker:5672' };
-  const producer = front(
-    toQueue,
-    earlier('INFO GET /render 200'),
-    lately('ERROR GET /render 500: no result after 30 s'),
-  );
-  const run = (...log: Repeat[]) =>
-    investigate({ front: producer, broker: { port: 5672 }, renderer: { env: toQueue, log } });
+  const producer = front(toQueue, earlier('INFO GET /render 200'), lately('ERROR GET /render 500: no result'));
 
-  test('a consumer that works harder and falls behind gets more replicas', async () => {
-    expect((await run(earlier('INFO rendered page'), lately('INFO rendered page', 1))).fixes).toEqual([
-      'workload.scale renderer',
-    ]);
-  });
-
-  test('a consumer that has stopped is restarted', async () => {
-    expect((await run(earlier('INFO rendered page'))).fixes).toEqual(['workload.restart renderer']);
-  });
-
-  test.for<[string, Partial<Record<'front' | 'broker' | 'renderer', App>>]>([
-    ['its producer throws', { front: front(toQueue, earlier(access(200)), lately(access(500)), lately(bug)) }],
-    ['its broker has raised an alarm', { broker: { port: 5672, log: [lately('[warning] memory alarm set', 1000)] } }],
+  test.for<[string, Record<string, App>, RegExp, string]>([
     [
-      'it only retries',
-      { renderer: { env: toQueue, log: [always('INFO rendered page'), lately('INFO retry in 1s: SMTPError', 1)] } },
+      'more requests',
+      { front: front(toOrders, ...busy), orders: { port: 8080, log: [always('INFO order stored')] } },
+      /requests rose to 1\d\d a minute, from 15/,
+      'workload.scale orders',
     ],
-  ])('a consumer is left alone if %s', async ([, apps]) => {
-    const renderer = { env: toQueue, log: [earlier('INFO rendered page')] };
-    expect((await investigate({ front: producer, broker: { port: 5672 }, renderer, ...apps })).fixes).toEqual([]);
-  });
-
-  test('a consumer that works as usual is left alone', async () => {
-    expect(await run(always('INFO rendered page'))).toMatchObject({
-      title: 'front is failing for an unknown reason',
+    [
+      'a server that has stopped logging',
+      { front: front(toOrders, earlier(access(200)), lately(timeout)), orders: { port: 8080, log: stopped } },
+      /deadline exceeded.*stopped logging/s,
+      'workload.restart orders',
+    ],
+    [
+      'a consumer that has stopped logging',
+      { front: producer, broker: { port: 5672 }, renderer: { env: toQueue, log: stopped } },
+      /stopped logging/,
+      'workload.restart renderer',
+    ],
+    [
+      'a source that has stopped logging',
+      { front: { ...front({}, earlier(access(200))), successPercent: 10 } },
+      /success rate fell.*stopped logging/s,
+      'workload.restart front',
+    ],
+  ])('%s', async ([, apps, evidence, option]) => {
+    expect(await investigate(apps)).toMatchObject({
+      evidence: expect.stringMatching(evidence),
       fixes: [],
+      options: expect.arrayContaining([option]),
     });
-  });
-});
-
-describe('a server that has stopped logging', () => {
-  const silent = front(toDatabase, earlier(access(200)));
-
-  test('is restarted if its requests fail, and what it may be waiting for is named', async () => {
-    expect(await investigate({ front: { ...silent, successPercent: 10 }, db: database })).toEqual({
-      title: 'front may be hung',
-      evidence: expect.stringMatching(/stopped logging.*may only be waiting for db/s),
-      fixes: ['workload.restart front'],
-    });
-  });
-
-  test('is left alone if it may only get no requests', async () => {
-    expect((await investigate({ front: silent, db: database })).fixes).toEqual([]);
   });
 });
 

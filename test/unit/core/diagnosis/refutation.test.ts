@@ -5,12 +5,9 @@ import { describe, expect, test } from 'vitest';
 import { loadSnapshot } from '../../../../src/adapters/snapshot/reader.ts';
 import type { Resource } from '../../../../src/contracts/common/resource.ts';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
-import type { ClusterStateRecord } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
-import { toDiagnosis } from '../../../../src/core/diagnosis/result.ts';
 import { loadConfig } from '../../../../src/runtime/local/offline-diagnosis.ts';
-import { activity } from '../../../support/builders/databases.ts';
 import { type Repeated, timedLog } from '../../../support/builders/logs.ts';
 import { object as buildObject } from '../../../support/builders/network.ts';
 import { condition, kubeletStoppedCondition, node } from '../../../support/builders/nodes.ts';
@@ -41,19 +38,19 @@ import {
 const { diagnosis: settings } = loadConfig(undefined);
 const web = { kind: 'Service', namespace: 'shop', name: 'web' };
 
-interface Case extends ClusterContents, Pick<ClusterStateRecord, 'databases'> {
+interface Case extends ClusterContents {
   /** What the alert is about. Null stands for no alert. */
   alert?: Resource | null;
   collect?: Partial<Parameters<typeof collectClusterState>[0]>;
 }
 
-async function investigate({ alert = web, databases, collect, ...contents }: Case) {
+async function investigate({ alert = web, collect, ...contents }: Case) {
   const scope = alert === null || alert.kind === 'Node' ? {} : { namespace: 'shop' };
   const options = { cluster: createFakeCluster(contents), source: 'test', at: collectedAt, mayFollow: () => true };
-  const record = { ...(await collectClusterState({ ...options, scope, settings, ...collect })), databases };
+  const record = await collectClusterState({ ...options, scope, settings, ...collect });
   const symptoms = alert ? { alerts: [{ resource: alert, startedAt: addSeconds(record.at, -40) }] } : {};
   const { result, overview } = showFirstScreen(record, symptoms);
-  const { findings, refuted = [] } = toDiagnosis(result, { explain: true });
+  const { findings } = result;
   const [first] = findings;
   return {
     first: `${first?.cause.id} ${first?.object.name}`,
@@ -64,7 +61,6 @@ async function investigate({ alert = web, databases, collect, ...contents }: Cas
       actions.flatMap(({ id, executable, target = object }) => (executable ? `${id} ${target.name}` : [])),
     ),
     options: findings.flatMap(({ actions }) => actions.flatMap(({ id, onRequest }) => (onRequest ? id : []))),
-    refuted: refuted.join('\n'),
     weighed: result.findings.flatMap(({ decisions = [] }) =>
       decisions.flatMap((item) => (item.type === 'weighed' ? item.why : [])),
     ),
@@ -100,89 +96,6 @@ const containing = (text: string) => expect.stringContaining(text);
 const usesDb = { env: { DB_URL: 'postgres://db:5432/shop' } };
 const db = (age = 9000) => app('db', [[]], { ages: [age], port: 5432 });
 
-describe('an answer refutes silence', () => {
-  const identity = { engine: 'postgres', host: 'db', service: { namespace: 'shop', name: 'db' } } as const;
-  const databases = [{ ...identity, result: activity([]) }];
-  const timeouts = failing('ERROR dial tcp db:5432: i/o timeout');
-  const oldAddress = failing('ERROR connection to server at "db" (10.96.7.7), port 5432 failed: Connection refused');
-  const client = (...logs: Repeated[][]) => app('web', logs, usesDb);
-
-  test.each<[string, Case, string]>([
-    ['a database was recreated', { fixtures: [...client(timeouts), ...db(115)], databases }, 'answered'],
-    [
-      'two replicas keep its old address',
-      { fixtures: [...client(oldAddress, oldAddress), ...db(115)], databases },
-      'answered',
-    ],
-    ['the only client is cut off', { fixtures: [...client(timeouts), ...db()], databases }, 'answered'],
-    [
-      'a recreated server serves another client',
-      { fixtures: [...client(timeouts, timeouts), ...db(115), ...app('mail', [work], usesDb)] },
-      'mail has its address too',
-    ],
-  ])('the client is restarted if %s', async (_, input, answer) => {
-    expect(await investigate(input)).toMatchObject({
-      fixes: ['workload.restart web'],
-      shown: containing(answer),
-      refuted: containing('db does not answer'),
-    });
-  });
-
-  test('the client is restarted if the new database started after its first error', async () => {
-    const { fixes } = await investigate({ fixtures: [...client(timeouts, timeouts), ...db(80)], databases });
-    expect(fixes).toEqual(['workload.restart web']);
-  });
-
-  const clients = [{ address: '10.1.0.10', connections: 5, idle: 0, seconds: 20 }];
-  test.each<[string, Case]>([
-    [
-      'all replicas lose a server that was not replaced',
-      { fixtures: [...client(timeouts, timeouts), ...db()], databases },
-    ],
-    [
-      'the client has connections',
-      { fixtures: [...client(timeouts), ...db()], databases: [{ ...identity, result: activity([], { clients }) }] },
-    ],
-    [
-      'a new pod fails too',
-      { fixtures: [...app('web', [timeouts.slice(1)], { ...usesDb, ages: [97] }), ...db()], databases },
-    ],
-  ])('nothing is restarted if %s', async (_, input) => {
-    expect(await investigate(input)).toMatchObject({ fixes: [], refuted: containing('db does not answer') });
-  });
-
-  test.each<[string, Repeated[][], number, string]>([
-    ['as its client began to fail', [timeouts], 100, 'db'],
-    ['as two clients began to fail', [timeouts, timeouts], 100, 'db'],
-    ['long before', [timeouts], 2000, 'web'],
-  ])('another caller is weighed against a log that stopped %s', async (_, logs, age, restarted) => {
-    const server = app('db', [[['query # done', age + 200, age]]], { port: 5432 });
-    const { fixes } = await investigate({ fixtures: [...client(...logs), ...server, ...app('mail', [work], usesDb)] });
-    expect(fixes).toEqual([`workload.restart ${restarted}`]);
-  });
-
-  test('a failed read refutes nothing', async () => {
-    const unread = [{ ...identity, result: { is: 'unknown', reason: 'timed out' } as const }];
-    const server = app('db', [[]], { port: 5432, container: { readinessProbe: { tcpSocket: { port: 8080 } } } });
-    const result = await investigate({ fixtures: [...client(timeouts), ...server], databases: unread });
-    expect(result).toMatchObject({ fixes: ['workload.restart db'], refuted: '' });
-  });
-});
-
-describe('the restart of an only pod that fails requests', () => {
-  const error = 'ERROR POST /orders 500 integer out of range for column orders.id';
-
-  test.each<[string, Repeated[], object]>([
-    ['is an option while its work goes on', [...work, [error, 96, 0]], { fixes: [], options: ['workload.restart'] }],
-    ['is recommended if its work has stopped', failing(error), { fixes: ['workload.restart web'] }],
-  ])('%s', async (_, lines, expected) => {
-    expect(await investigate({ fixtures: app('web', [lines], { age: 400 }) })).toMatchObject({
-      ...expected,
-      shown: containing(error),
-    });
-  });
-});
-
 describe('saturation explains a slow probe', () => {
   const container = {
     resources: { limits: { cpu: '200m' }, requests: { cpu: '100m' } },
@@ -205,31 +118,21 @@ describe('saturation explains a slow probe', () => {
   });
   const signals = throttled(2, 90);
 
-  test.each<[string, Case, string]>([
-    ['readiness flaps', { fixtures: flapping, signals }, 'flapping'],
-    [
-      'the liveness probe kills the container',
-      { fixtures: probed(`Liveness ${slow}`, killed), signals },
-      'probe restarts',
-    ],
-    [
-      'the pod stays unready',
-      { fixtures: probed(`Readiness ${slow}`, { ...unready, ...startedAgo(9000) }), signals },
-      '',
-    ],
+  test.each<[string, Case]>([
+    ['readiness flaps', { fixtures: flapping, signals }],
+    ['the liveness probe kills the container', { fixtures: probed(`Liveness ${slow}`, killed), signals }],
+    ['the pod stays unready', { fixtures: probed(`Readiness ${slow}`, { ...unready, ...startedAgo(9000) }), signals }],
     [
       'only its present usage is known',
       {
         fixtures: [...flapping, ...flapping.filter(isPod).map((item) => podMetrics(item, '50Mi', '199m'))],
         alert: null,
       },
-      'flapping',
     ],
-  ])('capacity is added if %s', async (_, input, refuted) => {
+  ])('capacity is added if %s', async (_, input) => {
     expect(await investigate(input)).toMatchObject({
       fixes: ['workload.set-resources web'],
       shown: expect.stringMatching(/cpu.*deadline/is),
-      refuted: containing(refuted),
     });
   });
 
@@ -245,7 +148,6 @@ describe('saturation explains a slow probe', () => {
   ])('the probe remains the finding if %s', async (_, input) => {
     expect(await investigate(input)).toMatchObject({
       first: expect.stringMatching(/^pod\.(?:probe|readiness)/),
-      refuted: '',
     });
   });
 });
@@ -294,11 +196,11 @@ describe('a working pod refutes a fault in what all pods share', () => {
       'pod.evict',
     ],
     ['crashes on its cache', { fixtures: crashing(denied) }, 'pod.delete'],
-  ])('the one pod that %s is replaced', async (_, input, action) => {
+  ])('the one pod that %s can be replaced', async (_, input, action) => {
     expect(await investigate(input)).toMatchObject({
-      fixes: [`${action} web`],
-      shown: containing('/cache/index'),
-      refuted: containing('same template'),
+      fixes: [],
+      options: [action],
+      evidence: expect.stringMatching(/\/cache\/index.*same template/s),
     });
   });
 
@@ -316,7 +218,7 @@ describe('a working pod refutes a fault in what all pods share', () => {
     };
     const fixtures = [...caller, ...replicas(work, failing(denied))];
     expect(await investigate({ fixtures, alert: front, signals: { changes: [release] } })).toMatchObject({
-      fixes: ['pod.evict web'],
+      fixes: [],
       weighed: ['what it changed cannot produce the fault of web'],
     });
   });
@@ -340,7 +242,7 @@ describe('a working pod refutes a fault in what all pods share', () => {
     ],
     ['a restarted container may have read another Secret', { fixtures: crashing(denied.replace('/cache', '/etc')) }],
   ])('no pod is replaced if %s', async (_, input) => {
-    expect(await investigate(input)).toMatchObject({ first: 'pod.permission-denied web', fixes: [], refuted: '' });
+    expect(await investigate(input)).toMatchObject({ first: 'pod.permission-denied web', fixes: [] });
   });
 });
 

@@ -119,7 +119,6 @@ describe('the evidence behind a fix', () => {
   const rename = (id: string, facts = {}) => edit(prices, { analyzer: id, cause: { id, title: id }, facts });
   const blamed = judge(rename('change.preceded-failure'), { reason: 'failing', confidence: 0.65 });
   const indirect = edit(prices, { isIndirect: true });
-  const hung = edit(rename('workload.not-answering', { dependency: 'prices' }), { suspects: [] });
 
   test.for<[string, AnalyzedFinding[], string[]]>([
     ['two known faults behind one outage', [affect(cart, 'web'), affect(prices, 'web')], ['cart', 'prices']],
@@ -138,8 +137,6 @@ describe('the evidence behind a fix', () => {
     ['a blamed change beside another outage', [cart, blamed], ['cart', 'prices']],
     ['a fault of the infrastructure', [indirect], ['prices']],
     ['a fault of the infrastructure of an explained outage', [cart, affect(indirect, 'cart')], ['cart']],
-    ['a hung workload beside another fault', [affect(cart, 'web'), affect(hung, 'web')], ['cart', 'prices']],
-    ['a workload that hangs because of another fault', [affect(cart, 'prices'), hung], ['cart']],
   ])('decides what is planned for %s', ([, findings, expected]) => {
     const records = suggest(...findings).map(toFindingRecord);
     const planned = records.filter(({ actions }) => actions.length > 0);
@@ -148,7 +145,7 @@ describe('the evidence behind a fix', () => {
   });
 
   test('does not count a finding that another explains as a fault without a fix', () => {
-    expect(selectFindingsToPlan(suggest(affect(cart, 'prices'), hung))).toHaveLength(1);
+    expect(selectFindingsToPlan(suggest(cart, affect(indirect, 'cart')))).toHaveLength(1);
   });
 
   test('gives one plan to two findings that one revert fixes', () => {

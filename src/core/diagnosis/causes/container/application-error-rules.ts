@@ -108,7 +108,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
       summary: named`fails because its image lacks ${name}`,
     }),
     signal: 'library-missing',
-    ranking: { assumes: 'affects-every-pod' },
+    ranking: { affectsEveryPod: true },
     recommendations: ['workload.roll-back', 'workload.set-image'],
     recommend: ({ spec, signal }) => [
       {
@@ -127,7 +127,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
       summary: named`fails because it writes to ${path}, which is on a read-only file system`,
     }),
     signal: 'file-system-read-only',
-    ranking: { assumes: 'affects-every-pod' },
+    ranking: { affectsEveryPod: true },
     recommendations: ['workload.set-volumes', 'workload.set-security-context'],
     recommend: ({ spec, signal, mount }) => [
       mount?.readOnly
@@ -330,7 +330,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
       summary: named`is denied access to ${path}` ?? named`may not listen on port ${port}`,
     }),
     signal: 'permission-denied',
-    ranking: { assumes: 'affects-every-pod' },
+    ranking: { affectsEveryPod: true },
     recommendations: ['workload.set-security-context', 'workload.set-volumes'],
     recommend({ spec, signal, mount }) {
       const message =
@@ -379,7 +379,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
       summary: named`fails because it cannot find ${path}`,
     }),
     signal: 'file-missing',
-    ranking: { assumes: 'affects-every-pod' },
+    ranking: { affectsEveryPod: true },
     recommendations: ['workload.roll-back', 'workload.set-volumes', 'workload.set-command'],
     recommend({ spec, signal, mount }) {
       const path = signal.path ?? 'the file';
@@ -401,7 +401,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
       summary: named`rejects the value of ${setting}` ?? named`rejects its configuration in ${path}`,
     }),
     signal: 'configuration-invalid',
-    ranking: { assumes: 'affects-every-pod' },
+    ranking: { affectsEveryPod: true },
     recommendations: ['workload.roll-back', 'configuration.set-value', 'workload.set-env'],
     recommend: ({ view, signal, mount, variable }) => [
       {

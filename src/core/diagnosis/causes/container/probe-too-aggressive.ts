@@ -22,6 +22,7 @@ import type { Evidence } from '../../../evidence/finding.ts';
 import { createFinding } from '../../../evidence/finding.ts';
 import { readLog } from '../../../evidence/logs/read.ts';
 import { listFailureSignals } from '../../../evidence/logs/workload-signals.ts';
+import { findStarvedProbe } from '../../../evidence/metrics/starved-probe.ts';
 import { getObjectEvents, type NormalizedEvent, toEventEvidence } from '../../../evidence/state/events.ts';
 import type { ClusterState, UnknownResult } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
@@ -57,7 +58,6 @@ export const probeTooAggressive = defineCause({
     title: named`The ${nameProbe(probe)} probe restarts the container too early`,
     summary: named`is restarted by its ${nameProbe(probe)} probe before it can answer`,
   }),
-  assumes: 'has-spare-cpu',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { container: z.string(), probe: z.enum(probeNames), needsLongerStart: z.literal(true).optional() },
@@ -69,7 +69,8 @@ export const probeTooAggressive = defineCause({
     const [first] = kills;
     if (first === undefined) return gap ?? { is: 'healthy' };
     const { podContainer, failure, progress } = first;
-    if (!isKnownSlow(cluster, view, first)) return { is: 'healthy' };
+    // More patience does not help a container that has no CPU to answer with.
+    if (!isKnownSlow(cluster, view, first) || findStarvedProbe(cluster, view)) return { is: 'healthy' };
     const spec = findContainer(view.template, podContainer.spec.name);
     const timing = getProbeTiming(spec, failure.probe);
     const lastGood = findLastGoodRevision(view.earlier);

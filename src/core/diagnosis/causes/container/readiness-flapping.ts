@@ -11,6 +11,7 @@ import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import { hasClientImpact } from '../../../evidence/graph/client-errors.ts';
 import { findDependencyErrors } from '../../../evidence/graph/errors.ts';
 import type { LogSignalKind } from '../../../evidence/logs/signal.ts';
+import { findStarvedProbe } from '../../../evidence/metrics/starved-probe.ts';
 import {
   getObjectEvents,
   listEventsByReason,
@@ -46,7 +47,6 @@ export const readinessFlapping = defineCause({
   title: 'Pod readiness is flapping',
   summary: 'keeps switching between ready and not ready',
   category: 'symptom',
-  assumes: 'has-spare-cpu',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { container: z.string(), probe: z.literal('readinessProbe') },
@@ -54,6 +54,8 @@ export const readinessFlapping = defineCause({
   detect: forWorkload((cluster, view, candidate) => {
     const probeEvents = listEventsByReason(cluster, view.namespace, 'Unhealthy');
     if (view.problems.length > 0 || probeEvents?.length === 0) return { is: 'healthy' };
+    // More patience does not help a container that has no CPU to answer with.
+    if (findStarvedProbe(cluster, view)) return { is: 'healthy' };
     const transitions: Transition[] = [];
     for (const pod of view.pods) {
       const transition = findTransition(cluster, pod);

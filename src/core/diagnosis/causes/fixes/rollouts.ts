@@ -101,5 +101,5 @@ export function restartPods({ pods }: WorkloadContext, reason: string): FixValue
 }
 
 /** Tells the approver what replacing pods does and does not do. */
-export const describeMitigation = (reason: string): string =>
+const describeMitigation = (reason: string): string =>
   `This is a mitigation: it does not remove the cause, and it discards what the pods hold in memory and in emptyDir volumes. ${reason}`;

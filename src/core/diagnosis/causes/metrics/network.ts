@@ -32,7 +32,8 @@ export const networkDegraded = defineCause({
   summary: 'is slowed down by network latency or packet loss',
   category: 'inferred',
   canComeFromRelease: ({ facts }) => facts.isUnmeasured === true,
-  describeGuess: ({ facts }) => (facts.isUnmeasured ? 'no measurement shows a fault of the network' : undefined),
+  describe: ({ isUnmeasured }) =>
+    isUnmeasured ? { title: 'Requests are slow for an unknown reason', summary: 'is slow for an unknown reason' } : {},
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
   // `isUnmeasured` is set if latency points to the network only by elimination.
@@ -65,10 +66,6 @@ export const networkDegraded = defineCause({
       recommendations: [
         ...(mayBeBusy(degradation) ? [{ id: 'escalate', message: describeMissingCpu(view) } as const] : []),
         {
-          id: 'workload.restart',
-          message: `Restart the slow pods of ${view.name}. Their replacements get a new network interface and possibly a different node`,
-        },
-        {
           id: 'escalate',
           message: `Check traffic shaping, retransmissions and the network plugin on the nodes that run ${view.name}`,
         },
@@ -94,7 +91,7 @@ export const networkDegraded = defineCause({
 const mayBeBusy = ({ hasCpuMetrics, network }: Degradation): boolean => !hasCpuMetrics && network.length === 0;
 
 const describeMissingCpu = ({ name }: WorkloadView): string =>
-  `Check first whether ${name} is only busy. No source has a series of its CPU usage, so no restart is planned`;
+  `Check first whether ${name} is only busy. No source has a series of its CPU usage, so no restart is offered`;
 
 /** Measured packet loss is direct evidence. */
 function getNetworkConfidence({ degradation, degradedCalls }: DegradedWorkload): Grade {

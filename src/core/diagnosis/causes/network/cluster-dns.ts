@@ -79,7 +79,7 @@ export const dnsLookupsFailing = defineCause({
   id: 'cluster-dns.lookups-failing',
   title: 'Cluster DNS lookups are failing',
   summary: "fails to answer the cluster's DNS lookups",
-  assumes: 'affects-every-pod',
+  affectsEveryPod: true,
   kinds: ['Deployment', 'DaemonSet'],
   requiredKinds: ['Service', 'Pod'],
   facts: { loop: z.boolean() },

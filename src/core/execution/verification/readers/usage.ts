@@ -10,7 +10,6 @@ import type { Indicator } from '../../../../contracts/remediation/verification.t
 import { parseQuantity, quantityToNumber } from '../../../../shared/kubernetes/quantity.ts';
 import { formatResource } from '../../../../views/common/resource.ts';
 import { formatDuration } from '../../../../views/common/time.ts';
-import { podsStuck } from '../../../diagnosis/causes/requests/registry.ts';
 import {
   ageSeconds,
   getRecentTermination,
@@ -177,7 +176,7 @@ function findFullVolume(cluster: ClusterState, object: Resource): Risk[] {
   return (usage?.value ?? 0) >= fullVolumePercent ? [{ type: 'full_volume', object, samples: [] }] : [];
 }
 
-const isRestart = ({ action, pattern }: Plan): boolean => action.id === 'workload.restart' || pattern === podsStuck.id;
+const isRestart = ({ action }: Plan): boolean => ['workload.restart', 'pod.delete', 'pod.evict'].includes(action.id);
 
 /** Returns the factor by which a plan enlarges a volume, if it does. */
 function getAddedCapacity(plan: Plan): number | undefined {

@@ -571,18 +571,18 @@ test('says that a slow workload gets no restart because its CPU usage is missing
     const record = stateWithTelemetry(shop(), { metrics: [latencyIncrease('db'), ...cpu], calls: chain });
     return diagnose(record, { namespace: 'shop' }).findings[0]?.analysis.recommendations?.[0]?.message;
   };
-  expect(advise([])).toMatch(/CPU usage, so no restart is planned/);
-  expect(advise(steadyCpu)).toMatch(/^Restart/);
+  expect(advise([])).toMatch(/CPU usage, so no restart is offered/);
+  expect(advise(steadyCpu)).not.toMatch(/CPU/);
 });
 
-test('a restart is recommended for measured packet loss, and is only an option for latency alone', () => {
+test('a restart is only an option, both for measured packet loss and for latency alone', () => {
   const findRestart = (...network: MetricSeries[]) => {
     const record = stateWithTelemetry(shop(), { metrics: [...slow('cart'), ...steadyCpu, ...network] });
     const [finding] = showFirstScreen(record, { namespace: 'shop' }).result.findings;
     return finding?.actions.find(({ id }) => id === 'workload.restart');
   };
   expect(findRestart(stepSeries('network_retransmissions_per_second', { workload: 'cart' }, 0.1, 40))).toMatchObject({
-    executable: true,
+    onRequest: true,
   });
   expect(findRestart()).toMatchObject({ executable: false, onRequest: true });
 });

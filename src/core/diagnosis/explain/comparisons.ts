@@ -1,4 +1,4 @@
-// Unrelated workloads that fail together, because of where they run.
+// Other pods can show that a fault is not in a workload: its neighbors fail too, or one of its replicas works.
 
 import { citeObject } from '../../../views/diagnosis/provenance.ts';
 import { isImposed } from '../../evidence/cluster/pods/failure-signature.ts';
@@ -8,10 +8,39 @@ import type { Evidence } from '../../evidence/finding.ts';
 import { getDependencyEdges } from '../../evidence/graph/edges.ts';
 import { toEventEvidence } from '../../evidence/state/events.ts';
 import type { ClusterState } from '../../evidence/types.ts';
-import { workloadsFailTogether } from '../causes/requests/registry.ts';
-import { findFailedCall } from '../graph/component.ts';
+import { getCause } from '../causes/registry.ts';
+import { failureStartsHere, workloadsFailTogether } from '../causes/requests/registry.ts';
+import { findFailedCall, type RuleResult } from '../graph/component.ts';
 import type { SharedFailure, Workload } from '../graph/workload.ts';
-import type { Explanation } from './explanation.ts';
+import { addEvidence } from '../hypothesis.ts';
+import { type Explanation, toResult } from './explanation.ts';
+import { addLeads, listFailingReplicas } from './leads.ts';
+import { compareReplicas, hasNewerConfiguration } from './replicas.ts';
+
+/** Says what other pods show about a failure, if that contradicts what the rules say about its workload. */
+export function explainByComparison(cluster: ClusterState, workload: Workload): RuleResult | undefined {
+  const shared = findFailureOfNode(workload);
+  return shared ? toResult(explainBySharedNode(cluster, workload, shared)) : explainByReplica(cluster, workload);
+}
+
+/** A fault that all pods would share is not the cause if one of them works. Its error still says how the others fail. */
+function explainByReplica(cluster: ClusterState, workload: Workload): RuleResult | undefined {
+  const own = workload.results.find(({ analysis }) => getCause(analysis.analyzer)?.affectsEveryPod);
+  const replicas = own && compareReplicas(cluster, workload);
+  if (!replicas || hasNewerConfiguration(cluster, workload, replicas.working)) return undefined;
+  const { name } = workload.view;
+  const result = toResult({
+    cause: failureStartsHere,
+    object: workload.resource,
+    title: `${name} has a pod that fails, while an identical one works`,
+    confidence: 'weak',
+    evidence: [],
+    facts: {},
+    recommendations: [{ id: 'escalate', message: `Compare the pods of ${name}: their nodes, volumes and start times` }],
+  });
+  const analysis = addEvidence(result.analysis, own.analysis.evidence);
+  return addLeads({ ...result, analysis }, listFailingReplicas(cluster, workload));
+}
 
 /** Returns the failure that a workload shares with its neighbors, unless its errors already say what else they share. */
 export function findFailureOfNode(workload: Workload): SharedFailure | undefined {
@@ -22,7 +51,7 @@ export function findFailureOfNode(workload: Workload): SharedFailure | undefined
 const maxNames = 3;
 
 /** Says which workloads fail like one that they have no link to. */
-export function describeNeighbors({ view }: Workload, { nodes, neighbors }: SharedFailure): Evidence {
+function describeNeighbors({ view }: Workload, { nodes, neighbors }: SharedFailure): Evidence {
   const names = neighbors.slice(0, maxNames).map((neighbor) => neighbor.view.name);
   const more = neighbors.length > maxNames ? ` and ${neighbors.length - maxNames} more` : '';
   return {
@@ -32,7 +61,7 @@ export function describeNeighbors({ view }: Workload, { nodes, neighbors }: Shar
 }
 
 /** Names what the workloads that fail together share. Several nodes are unlikely to have the fault themselves. */
-export function explainBySharedNode(cluster: ClusterState, workload: Workload, shared: SharedFailure): Explanation {
+function explainBySharedNode(cluster: ClusterState, workload: Workload, shared: SharedFailure): Explanation {
   const { nodes, signature } = shared;
   const [name = ''] = nodes;
   const hosts = listSharedHosts(cluster, [workload, ...shared.neighbors]);
