@@ -90,6 +90,6 @@ test('a guessed severity does not avoid a freeze, and the email warns of the gue
     }),
   });
   await server.deliver(guessed, generic);
-  await expectApprovalRequest(server, 'This plan cannot start while freeze');
+  await expectApprovalRequest(server, '"hold":{"type":"freeze"');
   expect(server.mailbox[0]?.text.replace(/\s+/g, ' ')).toContain('guessed from an unknown format');
 });

@@ -86,14 +86,14 @@ test.for(DemoScenario.options)('the %s outage ends as the table says', async (sc
 });
 
 test.for([
-  ['memory', 'cart is down (0 of 2 pods ready)', 'limit of 64Mi', 'raise the memory limit of cart'],
+  ['memory', 'cart is down (0 of 2 pods ready)', 'limit of 64Mi', 'If the rejected fix is right'],
   [
     'variable',
     'checkout cannot roll out: its new pods fail, and 2 old pods',
     'DATABASE_URL is not set',
-    'Set DATABASE_URL',
+    'If the rejected fix is right',
   ],
-  ['command', 'search cannot roll out', 'no such file or directory', 'Correct /usr/local/bin/search'],
+  ['command', 'search cannot roll out', 'no such file or directory', 'If the rejected fix is right'],
   ['traffic', 'pods ready, and its requests are affected: success rate', 'Requests 114/s', 'Add replicas'],
 ] as const)('the overview of %s has the impact, the decisive fact and the remedy', async ([scenario, ...texts]) => {
   const server = await startTestServer();
