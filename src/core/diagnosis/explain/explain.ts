@@ -53,14 +53,14 @@ export function explainFailures(graph: Graph, location: Location, alerting: Aler
  * @param otherSources - Where the failures of the other alerts start.
  */
 function explainFailure(
-  { cluster }: Graph,
+  graph: Graph,
   failure: Failure,
   running: RunningFailure | undefined,
   otherSources: readonly Component[],
 ): readonly RuleResult[] {
   const { source } = failure;
-  // 1. Other pods show that the fault is not in the workload: its neighbors fail too, or one of its replicas works.
-  const compared = isWorkload(source) ? explainByComparison(cluster, source) : undefined;
+  // 1. Other pods show that the fault is not in the workload: its neighbors fail too, or its replicas work elsewhere.
+  const compared = isWorkload(source) ? explainByComparison(graph, source) : undefined;
   if (compared !== undefined) return [compared];
   // 2. The rules for known causes say why something does not run.
   if (running === undefined) return source.results;

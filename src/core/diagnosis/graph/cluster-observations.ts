@@ -93,7 +93,13 @@ export function observePods(cluster: ClusterState, resource: Target, view: Workl
       ({ from, message }): Observation => ({ type: 'check', ...toOrigin(resource, from), message }),
     ),
     ...observeRemovedPods(cluster, view, onset),
-    ...observeEvents(cluster, resource, warnings, onset),
+    ...observeEvents(
+      cluster,
+      resource,
+      warnings,
+      onset,
+      problems.some(({ symptom }) => symptom === 'pending') ? Infinity : recentSeconds,
+    ),
   ];
 }
 
@@ -140,10 +146,20 @@ function getEndOfStart(pod: Pod): Instant | undefined {
 /** Whether an event only repeats the status of a container, as `Error: ImagePullBackOff` does. */
 const restatesStatus = (message: string): boolean => /^(?:Back-off |Error: \w+$)/.test(message);
 
-/** Folds the recent warnings about some objects, and their normal events since the onset, by their reason. */
-function observeEvents(cluster: ClusterState, resource: Target, all: readonly NormalizedEvent[], onset: Onset) {
+/**
+ * Folds the recent warnings about some objects, and their normal events since the onset, by their reason.
+ *
+ * @param maxAge - For a warning, in seconds. One about a state that lasts has no limit.
+ */
+function observeEvents(
+  cluster: ClusterState,
+  resource: Target,
+  all: readonly NormalizedEvent[],
+  onset: Onset,
+  maxAge = recentSeconds,
+) {
   const isRecent = ({ type, last = cluster.at }: NormalizedEvent) =>
-    type === 'Warning' ? (ageSeconds(last, cluster.at) ?? 0) <= recentSeconds : isSinceOnset(last, onset);
+    type === 'Warning' ? (ageSeconds(last, cluster.at) ?? 0) <= maxAge : isSinceOnset(last, onset);
   const recent = all.filter((event) => isRecent(event) && !restatesStatus(event.message));
   return [...Map.groupBy(recent, ({ reason }) => reason)].flatMap(([reason, events]): Observation[] => {
     const latest = events.toSorted((a, b) => compareStrings(a.last ?? '', b.last ?? '')).at(-1);

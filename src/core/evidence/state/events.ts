@@ -1,4 +1,11 @@
-import { type Instant, isClockSet, parseInstant, parseMillis, toInstant } from '../../../contracts/common/time.ts';
+import {
+  type Instant,
+  isClockSet,
+  parseInstant,
+  parseMillis,
+  secondsBetween,
+  toInstant,
+} from '../../../contracts/common/time.ts';
 import type { KubeEvent, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { citeObject, type Provenance } from '../../../views/diagnosis/provenance.ts';
 import { shortenError } from '../logs/quote.ts';
@@ -60,6 +67,26 @@ export function getObjectEvents(
 export function listKnownEvents(cluster: ClusterState, subject: EventSubject): NormalizedEvent[] {
   const found = getObjectEvents(cluster, subject);
   return found.is === 'found' ? found.events : [];
+}
+
+/**
+ * Whether an event still explains a state that lasts, such as a pod that has not started. Kubernetes reports some problems
+ * only once, and others less and less often. An old event therefore counts until its object reports something else.
+ *
+ * @param recentSeconds - An event of at most this age always counts.
+ * @param sameStage - The reasons of other events that do not show that the object got further.
+ */
+export function isStanding(
+  cluster: ClusterState,
+  subject: EventSubject,
+  { reason, last = cluster.at }: NormalizedEvent,
+  recentSeconds: number,
+  sameStage: readonly string[] = [reason],
+): boolean {
+  if (secondsBetween(last, cluster.at) <= recentSeconds) return true;
+  return listKnownEvents(cluster, subject).every(
+    (other) => (other.last ?? '') <= last || sameStage.includes(other.reason),
+  );
 }
 
 const byReason = new WeakMap<readonly KubeObject[], ReadonlyMap<unknown, readonly KubeObject[]>>();

@@ -90,8 +90,7 @@ export const probeTooAggressive = defineCause({
       container: podContainer.spec.name,
       confidence: !failure.event ? 'possible' : wasMoreLenient || progress ? 'confirmed' : 'likely',
       evidence: [
-        ...describeKill(first),
-        ...(progress ? [progress] : []),
+        ...describeKill(first).toSpliced(1, 0, ...(progress ? [progress] : [])),
         ...(wasMoreLenient
           ? [
               {

@@ -15,7 +15,7 @@ import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { findLastGoodRevision } from '../../../evidence/cluster/workloads/revisions.ts';
 import { forWorkload, getWorkloadView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { createFinding, type Evidence, type Recommendation } from '../../../evidence/finding.ts';
-import { getObjectEvents, toEventEvidence } from '../../../evidence/state/events.ts';
+import { getObjectEvents, isStanding, toEventEvidence } from '../../../evidence/state/events.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import type { ClusterState, UnknownResult } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
@@ -28,8 +28,8 @@ import { findFailingSecretControllers } from './secret-controllers.ts';
 
 /** Objects that are installed together, as in a Helm release, can appear a few seconds apart. */
 const graceSeconds = 10;
-/** The kubelet retries mounts every two minutes, so an older failure has been resolved. */
-const maxAgeSeconds = 600;
+/** The kubelet retries mounts every two minutes. */
+const recentSeconds = 600;
 
 interface MissingReference {
   kind: MissingObject['kind'];
@@ -176,7 +176,7 @@ function findInKubeletErrors(
   const found = getObjectEvents(cluster, pod);
   if (found.is === 'unknown') return found;
   for (const event of found.events.toReversed()) {
-    if (event.reason !== 'FailedMount' || (ageSeconds(event.last, cluster.at) ?? 0) > maxAgeSeconds) continue;
+    if (event.reason !== 'FailedMount' || !isStanding(cluster, pod, event, recentSeconds)) continue;
     const missing = parseMissingObject(event.message);
     const volume = /\bvolume "([^"]{1,253})"/.exec(event.message)?.[1];
     const name = missing?.name ?? findKeySource(view, volume, missing);

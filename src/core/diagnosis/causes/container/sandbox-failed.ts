@@ -11,13 +11,13 @@ import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { createFinding } from '../../../evidence/finding.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
-import { getObjectEvents, type NormalizedEvent, toEventEvidence } from '../../../evidence/state/events.ts';
+import { getObjectEvents, isStanding, type NormalizedEvent, toEventEvidence } from '../../../evidence/state/events.ts';
 import type { ClusterState, UnknownResult } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
 import { moveFailingPods } from '../fixes/nodes.ts';
 
-/** The kubelet retries every few seconds, so an older failure has been resolved. */
-const maxAgeSeconds = 300;
+/** The kubelet reports a lasting problem at least this often. */
+const recentSeconds = 300;
 /** On a new node, the first pods normally wait for the CNI plugin to start. */
 const graceSeconds = 60;
 
@@ -83,7 +83,7 @@ export const sandboxFailed = defineCause({
       // `memoryLimitExceeded` reports limits that are too low for the sandbox.
       if (event === undefined || /oom-?killed|memory limit/i.test(event.message)) continue;
       if (pod.spec.containers.some(hasUnusableMemoryLimit)) continue;
-      if ((ageSeconds(event.last, cluster.at) ?? 0) <= maxAgeSeconds) failing.push({ pod, event });
+      if (isStanding(cluster, pod, event, recentSeconds)) failing.push({ pod, event });
     }
     const [first] = failing;
     const rule = findRule(first?.event.message);

@@ -108,11 +108,12 @@ export const pressureCauses: readonly Cause[] = rules.map((pressure) => {
     recommendations: pressure.recommendations.map((remediation) => remediation.id),
     detect: forNode((cluster, view) => {
       const condition = getNodeCondition(view, pressure.condition);
+      const isActive = condition?.status === 'True';
+      const activeSeconds = isActive ? ageSeconds(condition.lastTransitionTime, cluster.at) : 0;
       const warnings = [
-        ...findPressureEvents(cluster, view, pressure),
+        ...findPressureEvents(cluster, view, pressure, activeSeconds),
         ...(pressure.findLogEvidence?.(cluster, view.name) ?? []),
       ];
-      const isActive = condition?.status === 'True';
       const evicted = listEvictedPods(cluster, view, pressure);
       const recentlyEvicted = evicted.filter((pod) => (getEvictionAge(pod, cluster) ?? recentSeconds) < recentSeconds);
       if (!isActive && warnings.length === 0 && recentlyEvicted.length < minEvictions) return { is: 'healthy' };
@@ -141,11 +142,18 @@ export const pressureCauses: readonly Cause[] = rules.map((pressure) => {
   });
 });
 
-function findPressureEvents(cluster: ClusterState, view: NodeView, { events }: PressureRule): Evidence[] {
+/** @param activeSeconds - For how long the node has had the condition. Its events count for as long as that lasts. */
+function findPressureEvents(
+  cluster: ClusterState,
+  view: NodeView,
+  { events }: PressureRule,
+  activeSeconds = 0,
+): Evidence[] {
   return listKnownEvents(cluster, view.candidate)
     .filter(
       ({ reason, message, last }) =>
-        events.test(`${reason}: ${message}`) && (ageSeconds(last, cluster.at) ?? recentSeconds) < recentSeconds,
+        events.test(`${reason}: ${message}`) &&
+        (ageSeconds(last, cluster.at) ?? Infinity) < recentSeconds + activeSeconds,
     )
     .slice(-2)
     .map(({ from, reason, message }) => ({ from, message: `${reason}: ${shortenAround(message, 300)}` }));

@@ -3,13 +3,12 @@ import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { citeObject } from '../../../../views/diagnosis/provenance.ts';
 import type { RecommendedActionId } from '../../../../views/diagnosis/recommended-actions.ts';
-import { ageSeconds, findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
-import { listPvcReferences } from '../../../evidence/cluster/storage/pvcs.ts';
+import { findCondition, isReady } from '../../../evidence/cluster/pods/pod-state.ts';
+import { getPvcsByName, listPvcReferences } from '../../../evidence/cluster/storage/pvcs.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload, getWorkloadView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import type { Grade } from '../../../evidence/finding.ts';
-import { createFinding, type Recommendation } from '../../../evidence/finding.ts';
-import { listKnownEvents, type NormalizedEvent, toEventEvidence } from '../../../evidence/state/events.ts';
+import { createFinding, type Evidence, type Grade, type Recommendation } from '../../../evidence/finding.ts';
+import { isStanding, listKnownEvents, type NormalizedEvent, toEventEvidence } from '../../../evidence/state/events.ts';
 import { parseNodes, parsePods } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { type Cause, defineCause, type WithFixes, type WithWording } from '../cause.ts';
@@ -18,9 +17,9 @@ import { templateFields } from '../template-fields.ts';
 import { named } from '../wording.ts';
 import { findStorageBackend } from './backends.ts';
 
-/** Mounts are retried every two minutes, so an older failure has been resolved. */
-const freshSeconds = 600;
-const reasons = new Set(['FailedMount', 'FailedAttachVolume', 'FailedMapVolume']);
+/** Mounts are retried every two minutes. */
+const recentSeconds = 600;
+const reasons = ['FailedMount', 'FailedAttachVolume', 'FailedMapVolume'];
 
 const facts = { volume: z.string().optional() };
 
@@ -110,7 +109,8 @@ const missingReferenceError =
 
 interface MountFailure {
   pod: Pod;
-  event: NormalizedEvent;
+  evidence: Evidence;
+  volume: string | undefined;
   rule: MountRule;
 }
 
@@ -122,18 +122,43 @@ function findMountFailure(cluster: ClusterState, view: WorkloadView): MountFailu
   for (const { pod, symptom } of view.problems) {
     if (symptom !== 'pending' || pod.spec.nodeName === undefined) continue;
     const fresh = listKnownEvents(cluster, pod).filter(
-      ({ reason, last }) => reasons.has(reason) && (ageSeconds(last, cluster.at) ?? 0) <= freshSeconds,
+      (event) => reasons.includes(event.reason) && isStanding(cluster, pod, event, recentSeconds, reasons),
     );
     for (const event of fresh.toReversed()) {
       if (missingReferenceError.test(event.message)) return undefined;
       const rule = rules.find((candidate) => candidate.pattern.test(event.message));
-      if (rule !== undefined) return { pod, event, rule };
+      if (rule !== undefined) return toFailure(pod, event, rule);
     }
+    const held = findHeldVolume(cluster, pod);
+    if (held !== undefined) return held;
     const event = fresh.findLast(({ message }) => mountTimeout.test(message));
     const rule = rules.at(-1);
-    if (event !== undefined && rule !== undefined) return { pod, event, rule: { ...rule, confidence: 'possible' } };
+    if (event !== undefined && rule !== undefined) return toFailure(pod, event, { ...rule, confidence: 'possible' });
   }
   return undefined;
+}
+
+const toFailure = (pod: Pod, event: NormalizedEvent, rule: MountRule): MountFailure => ({
+  pod,
+  rule,
+  evidence: toEventEvidence(event),
+  volume: /volume "([^"]{1,253})"/.exec(event.message)?.[1],
+});
+
+/** Kubernetes deletes an event after an hour. The pods still show that another node has a volume which only one can have. */
+function findHeldVolume(cluster: ClusterState, pod: Pod): MountFailure | undefined {
+  const holders = listOtherConsumers(cluster, pod).filter(
+    (other) => other.spec.nodeName !== pod.spec.nodeName && isReady(other),
+  );
+  const held = holders.flatMap(listPvcReferences).map(({ claim }) => claim);
+  const listed = getPvcsByName(cluster, pod.metadata.namespace);
+  const pvc = listPvcReferences(pod)
+    .flatMap(({ claim }) => (listed.is !== 'unknown' && held.includes(claim) && listed.claims.get(claim)) || [])
+    .find(({ spec }) => spec.accessModes?.every((mode) => mode.startsWith('ReadWriteOnce')));
+  const [rule] = rules;
+  if (pvc === undefined || rule === undefined) return undefined;
+  const evidence = { from: citeObject(pvc), message: 'is ReadWriteOnce, and a pod on another node still uses it' };
+  return { pod, rule: { ...rule, confidence: 'likely' }, evidence, volume: pvc.spec.volumeName };
 }
 
 /** Detects scheduled pods whose volumes fail to attach or mount. */
@@ -144,7 +169,7 @@ export const mountFailureCauses: readonly Cause[] = rules.map((rule) => {
     summary: rule.summary,
     describe: rule.describe,
     kinds: workloadKinds,
-    requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+    requiredKinds: ['Pod', 'ReplicaSet', 'Event', 'PersistentVolumeClaim'],
     facts,
     producedBy: rule.producedBy,
     fixes: rule.fixes,
@@ -157,8 +182,7 @@ export const mountFailureCauses: readonly Cause[] = rules.map((rule) => {
     detect: forWorkload((cluster, view) => {
       const failure = findMountFailure(cluster, view);
       if (failure?.rule.id !== rule.id) return { is: 'healthy' };
-      const { pod, event } = failure;
-      const volume = /volume "([^"]{1,253})"/.exec(event.message)?.[1];
+      const { pod, evidence, volume } = failure;
       const holders = rule.id === 'pod.volume-attached-elsewhere' ? listOtherConsumers(cluster, pod) : [];
       const backend = findStorageBackend(cluster, pod);
       const notReadyNodes =
@@ -170,7 +194,7 @@ export const mountFailureCauses: readonly Cause[] = rules.map((rule) => {
         view,
         confidence: failure.rule.confidence,
         evidence: [
-          toEventEvidence(event),
+          evidence,
           ...holders.slice(0, 2).map((holder) => ({
             from: citeObject(holder),
             message: `uses the volume on ${holder.spec.nodeName}${holder.metadata.deletionTimestamp ? ', and is being deleted' : ''}`,

@@ -3,7 +3,7 @@ import { shortenAround } from '../../../../text/excerpt.ts';
 import { citeObject, type Provenance } from '../../../../views/diagnosis/provenance.ts';
 import type { Detection, NoFinding } from '../../finding.ts';
 import { listServingWorkloads } from '../../metrics/serving-workloads.ts';
-import { listEventsByReason, listKnownEvents } from '../../state/events.ts';
+import { isStanding, listEventsByReason, listKnownEvents } from '../../state/events.ts';
 import { memoizeByLists, memoizeByState } from '../../state/list-cache.ts';
 import { asRecord } from '../../state/parse.ts';
 import type { ClusterState } from '../../types.ts';
@@ -61,8 +61,7 @@ function findInEvents(cluster: ClusterState, view: WorkloadView): PodRejection |
     const created = events.findLast(({ reason }) => reason === 'SuccessfulCreate');
     // A controller often creates some pods and fails on the rest within the same second.
     if (newest === undefined || (created?.last ?? '') > (newest.last ?? '')) continue;
-    const age = ageSeconds(newest.last, cluster.at);
-    if (age !== undefined && age > recentSeconds) continue;
+    if (!isStanding(cluster, controller, newest, recentSeconds)) continue;
     const firstSeenAge = ageSeconds(newest.first, cluster.at);
     if (
       newest.count < 2 &&

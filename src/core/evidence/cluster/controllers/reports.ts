@@ -83,13 +83,15 @@ function listFailingConditions(subject: Subject, at: Instant): ControllerReport[
 function listWarnings(cluster: ClusterState, subject: Subject): ControllerReport[] {
   const events = listKnownEvents(cluster, subject);
   if (events.length === 0) return [];
-  const isReadyNow = findCondition(listConditions(subject), 'Ready')?.status === 'True';
+  const ready = findCondition(listConditions(subject), 'Ready');
+  const isReadyNow = ready?.status === 'True';
+  const unreadySeconds = (ready?.status === 'False' && ageSeconds(ready.lastTransitionTime, cluster.at)) || 0;
   const resolvedAt = events.findLast(({ type, reason }) => type === 'Normal' && success.test(reason))?.last ?? '';
   const reports = new Map<string, ControllerReport>();
   for (const { from, type, reason, message, count, last = cluster.at } of events.toReversed()) {
     // Cluster Autoscaler reports its refusal as a Normal event.
     if ((type !== 'Warning' && reason !== 'NotTriggerScaleUp') || harmlessWarning.test(reason + message)) continue;
-    if (last < resolvedAt || (ageSeconds(last, cluster.at) ?? 0) > recentSeconds) continue;
+    if (last < resolvedAt || (ageSeconds(last, cluster.at) ?? 0) > Math.max(recentSeconds, unreadySeconds)) continue;
     // Karpenter shares a reason with the scheduler, whose messages start with a node count.
     const key = `${reason} ${/^\d/.test(message)}`;
     const newest = reports.get(key);

@@ -17,6 +17,8 @@ import { listContainers } from './pod-state.ts';
 /** Something that every failing pod has, and no healthy one. */
 export interface SharedTrait {
   kind: 'node' | 'zone' | 'node-image' | 'revision' | 'image' | 'start-time';
+  /** Completes "the pods ...". */
+  claim: string;
   evidence: Evidence;
   /** The node, if the trait is one. */
   target?: Target;
@@ -34,8 +36,7 @@ interface Groups<T> {
   failing: readonly T[];
   healthy: readonly T[];
 }
-/** A trait whose `claim` completes "the pods ...". */
-type Match = Omit<SharedTrait, 'evidence'> & { claim: string };
+type Match = Omit<SharedTrait, 'evidence'>;
 type Attribute<T> = [kind: SharedTrait['kind'], label: string, read: (item: T) => unknown];
 
 const readLabel =
@@ -89,11 +90,11 @@ export function findSharedTraits(
       : `all ${failing.length} failing pods${owners.size > 1 ? ` of ${owners.size} workloads` : ''}`;
   const describe =
     ({ length }: readonly Pod[]) =>
-    ({ claim, ...trait }: Match): SharedTrait => ({
+    (trait: Match): SharedTrait => ({
       ...trait,
       evidence: {
         from: citeObject(trait.target ?? first),
-        message: `${subject} ${claim}, unlike the ${length === 1 ? 'healthy pod' : `${length} healthy pods`}`,
+        message: `${subject} ${trait.claim}, unlike the ${length === 1 ? 'healthy pod' : `${length} healthy pods`}`,
       },
     });
   const verb = failing.length === 1 ? 'runs' : 'run';
@@ -152,7 +153,7 @@ function compareStarts(pods: Groups<Pod>): Match[] {
 }
 
 /** Divides the selections that would show a trait by all ways to select that many failing items. */
-function computeChance(selections: number, { failing, healthy }: Groups<unknown>): number {
+export function computeChance(selections: number, { failing, healthy }: Groups<unknown>): number {
   const ways = failing.reduce<number>((product, _, index) => (product * (healthy.length + index + 1)) / (index + 1), 1);
   return Math.min(1, selections / ways);
 }

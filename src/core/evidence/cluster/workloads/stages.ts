@@ -1,11 +1,11 @@
 // How far the pods of a workload get.
 
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
-import { listKnownEvents } from '../../state/events.ts';
+import { isStanding, listKnownEvents } from '../../state/events.ts';
 import { memoizeByState } from '../../state/list-cache.ts';
 import type { ClusterState } from '../../types.ts';
 import { findPodProblem, hasLostReadiness, type PodProblem, type Symptom } from '../pods/health.ts';
-import { ageSeconds, isReady } from '../pods/pod-state.ts';
+import { isReady } from '../pods/pod-state.ts';
 import { isWorkloadKind } from './kinds.ts';
 import { getWorkloadView, type WorkloadView } from './workload-view.ts';
 
@@ -35,7 +35,7 @@ export const findStages = memoizeByState((cluster, object: KubeObject): StagedWo
   const { view } = result;
   const problems = view.problems.length > 0 ? view.problems : listOtherProblems(cluster, view);
   const rejections = listKnownEvents(cluster, object)
-    .filter(({ reason, last }) => reason === 'FailedCreate' && (ageSeconds(last, cluster.at) ?? 0) <= recentSeconds)
+    .filter((event) => event.reason === 'FailedCreate' && isStanding(cluster, object, event, recentSeconds))
     .map(({ message }) => message);
   const isShort = view.shortfall !== undefined || (rejections.length > 0 && view.pods.length === 0);
   const stages: Stage[] = [
