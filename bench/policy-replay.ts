@@ -120,7 +120,7 @@ const buildIncident = (id: string, at: string): Incident => ({
   id,
   tenant,
   status: 'recovered',
-  reason: '',
+  reasons: [],
   title: 'KubePodCrashLooping',
   source: 'alertmanager',
   webhook: 'prod',

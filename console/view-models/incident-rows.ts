@@ -4,6 +4,7 @@ import { hasEnded, type IncidentStatus, StatusName } from '../../src/contracts/i
 import { formatLocation } from '../../src/views/aws/resources.ts';
 import { getSearchText, isRequestedRun, matchesStatus } from '../../src/views/incidents/filter.ts';
 import { formatIncidentTitle } from '../../src/views/incidents/overview.ts';
+import { describeReasons } from '../../src/views/incidents/status-reason.ts';
 import { getUrgencyKey, rankSeverity } from '../../src/views/incidents/urgency.ts';
 import { opinionLabel } from '../../src/views/llm/opinion.ts';
 import { toDisplayLine } from './text.ts';
@@ -57,7 +58,7 @@ export function toIncidentRow(incident: Incident): IncidentRow {
     location,
     cluster: toDisplayLine(formatLocation(incident) ?? 'No cluster', 80),
     subtitle: toDisplayLine(
-      finding ? `${finding.origin === 'llm' ? `${opinionLabel} · ` : ''}${incident.title}` : incident.reason,
+      finding ? `${finding.origin === 'llm' ? `${opinionLabel} · ` : ''}${incident.title}` : describeReasons(incident),
       200,
     ),
     isRun: isRequestedRun(incident),

@@ -30,7 +30,7 @@ export function expectProse(diagnosis: Diagnosis) {
         title: 'Down',
         openedAt: '2026-03-01T12:00:00.000Z',
         status: 'escalated',
-        reason: 'no plan',
+        reasons: [{ type: 'no_cause' }],
         remediations: [],
         // An observation that precedes the finding is a quote, and not Mendgate's prose.
         diagnosis: { ...diagnosis, findings, observations: [] },

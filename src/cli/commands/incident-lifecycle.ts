@@ -1,6 +1,6 @@
 import { Option } from 'commander';
 import type { IncidentCommand, TriageFeedback } from '../../contracts/api/lifecycle.ts';
-import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { IncidentView } from '../../contracts/incidents/incident.ts';
 import { getAlertState } from '../../contracts/incidents/incident.ts';
 import { sanitizeLine } from '../../text/text.ts';
 import type { ApiClient } from '../client/api-client.ts';
@@ -190,19 +190,19 @@ export const lifecycleCommands = [
   }),
 ];
 
-const send = (client: ApiClient, incident: string, body: IncidentCommand): Promise<Incident> =>
+const send = (client: ApiClient, incident: string, body: IncidentCommand): Promise<IncidentView> =>
   client.call('run-incident-command', { params: { incident }, body });
 
-function printIncident({ id, status, assignee, reason }: Incident): void {
+function printIncident({ id, status, assignee, reason }: IncidentView): void {
   const assignment = assignee === undefined ? '' : `, assigned to ${assignee}`;
   printLine(sanitizeLine(`Updated. Incident ${id} is ${status}${assignment}: ${reason}`));
 }
 
-function printStopRequest({ id }: Incident): void {
+function printStopRequest({ id }: IncidentView): void {
   printLine(`Requested. Incident ${id} will show the result.`);
 }
 
 /** Says what follows a request for a plan. */
-export function printPlanRequest({ id }: Incident): void {
+export function printPlanRequest({ id }: IncidentView): void {
   printLine(`Planned. Incident ${id} will ask for approval if the plan passes the dry run and policy.`);
 }

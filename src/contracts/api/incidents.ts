@@ -6,7 +6,7 @@ import { AuditEntry, SignedHead } from '../incidents/audit-log.ts';
 import { Rejection } from '../incidents/comments.ts';
 import { Control } from '../incidents/control.ts';
 import { EvidenceItemQuery, EvidencePage } from '../incidents/evidence.ts';
-import { AlertRecord, EvidenceRecord, FindingRecord, Incident } from '../incidents/incident.ts';
+import { AlertRecord, EvidenceRecord, FindingRecord, type Incident, IncidentView } from '../incidents/incident.ts';
 import { IncidentStatus } from '../incidents/lifecycle.ts';
 import { IncidentOverview } from '../incidents/overview.ts';
 import { Reading } from '../incidents/reading.ts';
@@ -34,7 +34,7 @@ import { IncidentQuery } from './lifecycle.ts';
 import { defineRoutes } from './routes/route.ts';
 import { SubmissionStatus } from './submissions.ts';
 
-export const IncidentList = pageSchema(Incident);
+export const IncidentList = pageSchema(IncidentView);
 export type IncidentList = z.infer<typeof IncidentList>;
 nameSchema({ IncidentList }, 'A page of incidents.');
 
@@ -97,7 +97,7 @@ nameSchema({ ApprovalSummary }, 'The approval status of an incident.');
 
 /** An incident with all related records. Secret values are redacted. */
 export const IncidentDetails = z.strictObject({
-  incident: Incident,
+  incident: IncidentView,
   overview: IncidentOverview,
   /** What an approver can ask for, besides deciding approval requests. */
   controls: z.array(Control).optional(),
@@ -136,7 +136,11 @@ export type IncidentDetails = z.infer<typeof IncidentDetails>;
 nameSchema({ IncidentDetails }, 'An incident with all related records.');
 
 /** The records that the overview is derived from. */
-export type IncidentRecords = Omit<IncidentDetails, 'overview' | 'controls' | 'alerts' | 'verifications'> & {
+export type IncidentRecords = Omit<
+  IncidentDetails,
+  'incident' | 'overview' | 'controls' | 'alerts' | 'verifications'
+> & {
+  incident: Incident;
   alerts: AlertRecord[];
 };
 
@@ -174,7 +178,7 @@ export const CreateIncidentResponse = z.strictObject({
   opened: z.boolean(),
   result: z
     .strictObject({
-      incident: Incident,
+      incident: IncidentView,
       plans: z.array(Proposal.shape.plan.pick({ title: true, rootCause: true, solution: true })),
     })
     .optional(),

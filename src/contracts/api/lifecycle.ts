@@ -4,7 +4,7 @@ import { Selection, Silence, SuppressedAlert } from '../alerts/suppression.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { ZonedWeeklyWindow } from '../common/weekly.ts';
 import { StopVerificationRequest } from '../incidents/control.ts';
-import { Incident, Triage, TriageCorrection } from '../incidents/incident.ts';
+import { IncidentView, Triage, TriageCorrection } from '../incidents/incident.ts';
 import { StatusName } from '../incidents/lifecycle.ts';
 import { ProjectId } from '../tenancy/project.ts';
 import { PageQuery, pageSchema } from './common.ts';
@@ -128,7 +128,7 @@ export const lifecycleRoutes = defineRoutes('lifecycle', ['clock', 'ids', 'store
     access: { role: 'approver', scope: 'incidents', projectMembers: true },
     body: IncidentCommand,
     idempotency: 'response',
-    response: Incident,
+    response: IncidentView,
     errors: ['NotFound', 'Conflict'],
   },
   'erase-incident': {
@@ -138,7 +138,7 @@ export const lifecycleRoutes = defineRoutes('lifecycle', ['clock', 'ids', 'store
       'This cannot be undone. The next sweep deletes its alerts, evidence, plans and document, and the text of its audit entries. The audit log still verifies.',
     access: { role: 'owner' },
     idempotency: 'response',
-    response: Incident,
+    response: IncidentView,
     statuses: [202],
     errors: ['NotFound', 'Conflict'],
   },
@@ -193,7 +193,7 @@ export const overrideRoutes = defineRoutes('overrides', ['clock', 'store', 'sett
     isUrgent: true,
     body: StopVerificationRequest,
     idempotency: 'response',
-    response: Incident,
+    response: IncidentView,
     statuses: [202],
     errors: ['NotFound', 'Conflict'],
   },
@@ -205,7 +205,7 @@ export const overrideRoutes = defineRoutes('overrides', ['clock', 'store', 'sett
     access: { role: 'approver', projectMembers: true },
     body: TriageFeedback,
     idempotency: 'response',
-    response: Incident,
+    response: IncidentView,
     errors: ['NotFound', 'Conflict', 'PreconditionFailed'],
   },
 });

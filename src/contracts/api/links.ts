@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { Finding } from '../diagnosis/diagnosis.ts';
-import { Incident } from '../incidents/incident.ts';
+import { IncidentView } from '../incidents/incident.ts';
 import { ApprovalStatus, Remediation } from '../remediation/remediation.ts';
 import { ApprovalDetails, ApprovalLinkToken } from './approvals.ts';
 import { defineRoutes } from './routes/route.ts';
@@ -20,7 +20,7 @@ const UserRef = z.strictObject({ id: z.string(), name: z.string() });
 export const OpenLinkResponse = z.strictObject({
   /** Includes the diff, blast radius, risk, dry run result and rollback. */
   approvalRequest: ApprovalDetails,
-  incident: Incident.pick({
+  incident: IncidentView.pick({
     id: true,
     title: true,
     status: true,

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import { PlanRequest } from '../incidents/control.ts';
-import { Incident } from '../incidents/incident.ts';
+import { IncidentView } from '../incidents/incident.ts';
 import { Risk } from '../remediation/plan.ts';
 import { RemediationOutcome } from '../remediation/remediation.ts';
 import { SafetyLevel } from '../remediation/safety.ts';
@@ -99,7 +99,7 @@ export const submissionRoutes = defineRoutes(
       access: { role: 'approver', projectMembers: true },
       body: PlanRequest,
       idempotency: 'response',
-      response: Incident,
+      response: IncidentView,
       statuses: [202],
       errors: ['NotFound', 'Conflict', 'Unprocessable'],
     },

@@ -10,6 +10,7 @@ import { SourcedCall } from '../remediation/plan.ts';
 import { RunbookRef } from '../runbooks/definition.ts';
 import { Comments } from './comments.ts';
 import { IncidentStatus } from './lifecycle.ts';
+import { StatusReason } from './status-reason.ts';
 
 /** The area that triage assigns an incident to. */
 export const IncidentCategory = z.enum(['database', 'network', 'application', 'infrastructure', 'security', 'other']);
@@ -69,8 +70,8 @@ export const Incident = z.strictObject({
   waitEndsAt: Instant.optional(),
   /** Set with `escalated` if nothing needs doing. The incident then only stays visible until its alerts resolve. */
   needsNoAction: z.literal(true).optional(),
-  /** A one-sentence explanation of the status. */
-  reason: z.string(),
+  /** The facts that explain the status. */
+  reasons: z.array(StatusReason),
   title: z.string(),
   source: Alert.shape.source,
   webhook: z.string(),
@@ -153,8 +154,8 @@ export const Incident = z.strictObject({
   rejectionsFrom: z.array(z.string()).optional(),
   assignee: z.string().optional(),
   acknowledged: z.strictObject({ by: z.string(), at: Instant }).optional(),
-  /** The last escalation, so that users are not notified of the same one again. */
-  notified: z.strictObject({ reason: z.string(), severity: Severity }).optional(),
+  /** The last escalation, so that users are not notified of the same one again. Without a `topic`, any next one is new. */
+  notified: z.strictObject({ topic: z.string().optional(), severity: Severity }).optional(),
   health: HealthStatus.optional(),
   /** Why the last investigation had nothing to examine, and how to supply it. */
   notExamined: z.string().optional(),
@@ -171,7 +172,14 @@ export const Incident = z.strictObject({
   remediations: z.array(z.string()),
 });
 export type Incident = z.infer<typeof Incident>;
-nameSchema({ Incident }, 'The main record of an incident.');
+
+/** An incident as the API shows it. */
+export const IncidentView = Incident.extend({
+  /** A one-sentence explanation of the status, derived from `reasons`. */
+  reason: z.string(),
+});
+export type IncidentView = z.infer<typeof IncidentView>;
+nameSchema({ Incident: IncidentView }, 'The main record of an incident.');
 
 /** One time that an alert fired again, after it had fired for `firedSeconds` and then been resolved for `resolvedSeconds`. */
 export const AlertReturn = z.strictObject({ at: Instant, firedSeconds: z.number(), resolvedSeconds: z.number() });
@@ -242,3 +250,7 @@ export function getAlertState({ resolvedAt, noData }: Pick<AlertRecord, 'resolve
   if (resolvedAt !== undefined) return 'resolved';
   return noData === undefined ? 'firing' : 'no data';
 }
+
+/** Whether any of the incident's alerts has not resolved. */
+export const hasFiringAlerts = ({ alerts, resolvedAlerts = 0 }: Pick<Incident, 'alerts' | 'resolvedAlerts'>): boolean =>
+  alerts > resolvedAlerts;

@@ -4,6 +4,7 @@ import { Json } from '../common/json.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { EditQuestion } from '../gitops/suggestion.ts';
+import { StatusReason } from '../incidents/status-reason.ts';
 import { Citation } from '../knowledge/citation.ts';
 import { RunbookRef } from '../runbooks/definition.ts';
 import { ActionCall, DryRunResult, Opinion, Plan, Risk } from './plan.ts';
@@ -52,7 +53,7 @@ export type Recovery = z.infer<typeof Recovery>;
 /** How an incident had ended before a user's request reopened it. */
 const PreviousEnding = z.strictObject({
   status: z.enum(['recovered', 'looks_healthy', 'escalated', 'closed']),
-  reason: z.string(),
+  reasons: z.array(StatusReason),
   remediations: z.array(z.string()),
   closedAt: Instant.optional(),
   closedAs: z.enum(['resolved', 'false_positive', 'manual']).optional(),

@@ -4,6 +4,7 @@ import type { SuppressedAlert } from '../../contracts/alerts/suppression.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { WorkflowSettings } from '../../contracts/config/settings.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { hasFiringAlerts } from '../../contracts/incidents/incident.ts';
 import type { AccountCoverage } from '../platform/ports/cluster.ts';
 import type { Queue } from '../platform/ports/workflows.ts';
 import { deriveId } from '../platform/store/hash.ts';
@@ -88,9 +89,6 @@ export function takeAlertBatch<T>(alerts: readonly T[]): T[] {
   while (batch.length > 1 && JSON.stringify(batch).length > maxBatchLength) batch = batch.slice(0, batch.length / 2);
   return batch;
 }
-
-/** Whether any of the incident's alerts has not resolved. */
-export const hasFiringAlerts = ({ alerts, resolvedAlerts = 0 }: Incident): boolean => alerts > resolvedAlerts;
 
 /** Whether an alert fires, or the problem has outlasted the alerts or has returned since they resolved. */
 export const hasOutage = (incident: Incident): boolean =>

@@ -1,7 +1,9 @@
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { getExecutionName } from '../../contracts/remediation/remediation.ts';
 import type { AnyRequest } from '../../shared/remediation/request.ts';
+import { describeReasons } from '../../views/incidents/status-reason.ts';
 import { withdrawApprovalRequests } from '../approvals/outbox.ts';
 import { isOpen } from '../approvals/requests.ts';
 import type { Ports } from '../platform/ports/ports.ts';
@@ -13,6 +15,7 @@ import { anyRequest, parseItem, schemas, updateItem } from '../platform/store/sc
 import { type SweepShare, visitInTurn } from '../platform/store/visit-in-turn.ts';
 import { trackTemporaryChanges } from '../temporary-changes/track.ts';
 import { buildResumptionIfLost, isStarting } from './resume.ts';
+import { toReasons } from './status.ts';
 import { buildEnding, combine, fromStep, loadRemediations } from './transitions.ts';
 
 type EscalationPorts = Pick<Ports, 'store'> & { workflows: Pick<Workflows, 'status'> };
@@ -48,8 +51,7 @@ export async function escalateAbandonedIncidents(
     const pk = incidentPartition(tenant, incident);
     const requests = await loadItems(store, anyRequest, pk, prefixes.approvalRequest);
     if (requests.some(({ value }) => isOnSchedule(value))) return;
-    const reason = 'the workflow ended without a result; investigate manually';
-    const options = { tenant, incident, now, reason, by: 'sweep' } as const;
+    const options = { tenant, incident, now, reason: { type: 'workflow_lost' }, by: 'sweep' } as const;
     if (await escalateIfAbandoned({ store, workflows: { status } }, options)) escalated += 1;
   });
   return escalated;
@@ -83,7 +85,13 @@ async function isAbandoned(
  */
 export async function escalateIfAbandoned(
   ports: EscalationPorts,
-  options: { tenant: string; incident: string; now: string; reason: string; by: 'sweep' | 'handle-failed-execution' },
+  options: {
+    tenant: string;
+    incident: string;
+    now: string;
+    reason: StatusReason;
+    by: 'sweep' | 'handle-failed-execution';
+  },
 ): Promise<boolean> {
   const { tenant, incident, now, reason, by } = options;
   const { store } = ports;
@@ -98,19 +106,22 @@ export async function escalateIfAbandoned(
     const origin = fromStep(by, now);
     const resumptions = await Promise.all(unfinished.map((stored) => buildResumptionIfLost(ports, stored, origin)));
     if (resumptions.some(Boolean)) return { output: false, ...combine(...resumptions.map((item) => item ?? {})) };
+    const result = describeReasons({ ...storedIncident.value, reasons: [reason] });
+    const ended = toReasons(unfinished.map(({ value }) => ({ id: value.id, reason: result })));
     const writes = [
       ...unfinished.map((stored) =>
         updateItem(schemas.remediation, stored, {
           ...stored.value,
           status: 'ended',
           outcome: 'failed',
-          reason,
+          reason: result,
           endedAt: now,
         }),
       ),
       ...(await withdrawApprovalRequests(store, { tenant, incident, now })),
     ];
-    const ending = await buildEnding(store, storedIncident, { status: 'escalated', reason }, origin);
+    const reasons = ended.length > 0 ? ended : [reason];
+    const ending = await buildEnding(store, storedIncident, { status: 'escalated', reasons }, origin);
     return { output: true, ...combine({ writes }, ending) };
   });
   if (isEscalated) await trackTemporaryChanges(store, options, fromStep(by, now));

@@ -4,8 +4,10 @@ import type { Json } from '../../contracts/common/json.ts';
 import { addComments } from '../../contracts/incidents/comments.ts';
 import type { BandOverride, Incident, TriageCorrection } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
+import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { canAccessProject } from '../../contracts/tenancy/project.ts';
 import { sanitizeLine, sanitizeText, truncateText } from '../../text/text.ts';
+import { describeReasons } from '../../views/incidents/status-reason.ts';
 import { canApprove } from '../approvals/approvers.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Store } from '../platform/ports/storage.ts';
@@ -53,10 +55,15 @@ export async function buildCommand(
     case 'comment':
       return addComment(stored, cleanText(command.text), origin);
     case 'close': {
-      const reason = `closed by ${origin.actor.id}${command.reason ? `: ${sanitizeLine(cleanText(command.reason))}` : ''}`;
+      const note = command.reason && sanitizeLine(cleanText(command.reason));
       // The status can be forged, so the veto is written in either case.
       if (hasEnded(status)) return combine({ writes: await buildIncidentVeto(store, stored.value, origin) });
-      return buildClosing(store, stored, { reason, closedAs: 'manual' }, origin);
+      return buildClosing(
+        store,
+        stored,
+        { reasons: [{ type: 'closed', by: origin.actor.id, note }], closedAs: 'manual' },
+        origin,
+      );
     }
     case 'reopen':
       return hasEnded(status) ? reopen(store, stored, origin) : combine();
@@ -116,7 +123,8 @@ async function assign(
 
 /** Hands the incident to users. An investigation would close it again at once if its alerts have resolved. */
 async function reopen(store: Store, stored: Stored<Incident>, origin: Origin): Promise<Transition> {
-  const reason = `reopened by ${origin.actor.id}`;
+  const reasons: StatusReason[] = [{ type: 'reopened', by: origin.actor.id }];
+  const reason = describeReasons({ ...stored.value, reasons });
   return combine(
     {
       writes: [
@@ -125,7 +133,7 @@ async function reopen(store: Store, stored: Stored<Incident>, origin: Origin): P
       ],
       log: [buildEntry(origin, 'incident_reopened', stored.value.id, { reason })],
     },
-    buildEscalation(withChanges(stored, { acknowledged: undefined }), { reason }, origin),
+    buildEscalation(withChanges(stored, { acknowledged: undefined }), { reasons }, origin),
   );
 }
 
@@ -172,8 +180,8 @@ export async function buildTriageFeedback(
   if (bandOverride !== undefined) return combine(recorded, await overrideBand(store, corrected, bandOverride, origin));
 
   if (edit.actionable === false && !hasEnded(status)) {
-    const reason = `marked as a false positive by ${user}`;
-    return combine(recorded, await buildClosing(store, corrected, { reason, closedAs: 'false_positive' }, origin));
+    const reasons: StatusReason[] = [{ type: 'false_positive', by: user }];
+    return combine(recorded, await buildClosing(store, corrected, { reasons, closedAs: 'false_positive' }, origin));
   }
   const isChanged = hashJson(before) !== hashJson(after);
   const needsPlan = hasEnded(status) ? !before.actionable : isChanged || review !== undefined;

@@ -81,7 +81,7 @@ export async function recordDeadLetter(
     ];
     const log = [buildSystemEntry('open-incident', now, 'incident_opened', delivery.id, detail)];
     const origin = fromStep('open-incident', now);
-    const escalation = buildEscalation(opened, { reason: `a delivery was rejected: ${reason}` }, origin);
+    const escalation = buildEscalation(opened, { reasons: [{ type: 'delivery_rejected', problem: reason }] }, origin);
     return { scope: place, change: { output: 'opened', ...combine({ writes, log }, escalation) } };
   });
 }

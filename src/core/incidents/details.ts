@@ -6,6 +6,7 @@ import type { IncidentOverview } from '../../contracts/incidents/overview.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import type { AnyRequest } from '../../shared/remediation/request.ts';
 import { awaitsDecision } from '../../views/decision/steps.ts';
+import { toIncidentView } from '../../views/incidents/status-reason.ts';
 import { describeHold } from '../../views/remediation/policy.ts';
 import { toRequestFields } from '../approvals/views.ts';
 import { prepareLocks } from '../execution/locks.ts';
@@ -72,6 +73,7 @@ export async function loadIncidentDetails(
   const summary = deriveSummary(incident, overview, reasoning?.triage);
   return {
     ...records,
+    incident: toIncidentView(incident),
     ...(reasoning && { reasoning }),
     ...(summary && { summary }),
     alerts: records.alerts.map((alert) => ({ ...alert, count: counts.get(alert.fingerprint) ?? 1 })),

@@ -4,6 +4,7 @@ import { addSeconds, compareByTime, type Instant } from '../../contracts/common/
 import { defaultAlertResolveSeconds } from '../../contracts/config/settings.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
+import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { hasLostRecovery } from '../../contracts/remediation/remediation.ts';
 import {
   hasFixFailed,
@@ -34,7 +35,7 @@ const graceSeconds = 240;
 
 const healthyEnding: Ending = {
   status: 'looks_healthy',
-  reason: 'the failure ended after the last fix, and no further fix was needed',
+  reasons: [{ type: 'failure_ended' }],
 };
 
 /**
@@ -44,14 +45,14 @@ const healthyEnding: Ending = {
 export async function findEndingAfterFix(
   store: Store,
   incident: Incident,
-  reason: string,
+  reasons: StatusReason[],
   now: Instant,
 ): Promise<Ending | undefined> {
   const fix = incident.dirty ? undefined : await loadLastFix(store, incident);
   if (fix === undefined || listOtherFaults(fix.verification).length > 0) return undefined;
   const { remediation, verification } = fix;
   const waitUntil = (waitEndsAt: Instant): Ending | undefined =>
-    waitEndsAt > now ? { status: 'escalated', reason, isSilent: true, waitEndsAt } : undefined;
+    waitEndsAt > now ? { status: 'escalated', reasons, isSilent: true, waitEndsAt } : undefined;
   if (verification.reason === 'overturned') {
     // A user who reopens an incident overturns its recovery too.
     if (hasLostRecovery(remediation) || verification.checkedAt < (incident.investigation?.startedAt ?? ''))

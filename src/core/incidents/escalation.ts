@@ -1,8 +1,12 @@
 import { isMoreSevere, type Severity } from '../../contracts/alerts/alert.ts';
 import type { AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
 import type { RemediationOutcome } from '../../contracts/remediation/remediation.ts';
+import { formatResource } from '../../views/common/resource.ts';
+import { describeReasons } from '../../views/incidents/status-reason.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
+import { deriveId } from '../platform/store/hash.ts';
 import { keys } from '../platform/store/keys.ts';
 import { queueAnnouncement } from '../platform/store/outbox.ts';
 import { loadItem } from '../platform/store/read.ts';
@@ -10,7 +14,7 @@ import { createItem, deleteItem, type Stored, schemas, updateItem, upsertItem } 
 
 /** Why an incident needs a human. */
 export interface Escalation {
-  reason: string;
+  reasons: StatusReason[];
   /** How the last plan ended, if that is the reason. */
   outcome?: RemediationOutcome;
   /** Used if the incident has no triage. The default is `medium`. */
@@ -24,7 +28,7 @@ export interface Escalation {
 const flappingNotice =
   'An alert keeps resolving and firing again. You will hear of it if it lasts much longer than usual or anything changes, and otherwise less and less often.';
 
-type NewIncident = Omit<Incident, 'status' | 'reason'>;
+type NewIncident = Omit<Incident, 'status' | 'reasons'>;
 type Notified = NonNullable<Incident['notified']>;
 
 /**
@@ -34,13 +38,13 @@ type Notified = NonNullable<Incident['notified']>;
  */
 export function buildEscalation(
   target: Stored<Incident> | NewIncident,
-  { reason, outcome, severity = 'medium', isSilent, waitEndsAt }: Escalation,
+  { reasons, outcome, severity = 'medium', isSilent, waitEndsAt }: Escalation,
   { at, actor }: Pick<AuditEntryDraft, 'at' | 'actor'>,
 ): { writes: Write[]; log: AuditEntryDraft[] } {
   const [stored, incident] = 'value' in target ? [target, target.value] : [undefined, target];
   const { tenant, id, triage } = incident;
   const status = 'escalated';
-  const notified = { reason, severity: triage?.severity ?? severity };
+  const notified = { topic: getTopic(reasons, incident), severity: triage?.severity ?? severity };
   const hadPlan = outcome !== undefined && outcome !== 'refused';
   const isChanged = hadPlan || !isRepeat(incident.notified, notified);
   const isUpdate = isSecondForGroup(incident);
@@ -48,7 +52,7 @@ export function buildEscalation(
   const next: Incident = {
     ...incident,
     status,
-    reason,
+    reasons,
     updatedAt: at,
     closedAt: undefined,
     closedAs: undefined,
@@ -67,13 +71,14 @@ export function buildEscalation(
     ...(incident.flapping && { message: flappingNotice }),
     ...(actor.kind === 'user' && { except: actor.id }),
   });
+  const detail = { status, reason: describeReasons(next) };
   return {
     writes: [
       upsertItem(schemas.incident, keys.incident(tenant, id), stored, next),
       ...(stored ? [] : [createMarker(next, at)]),
       ...(isSilent || (isUpdate && !isChanged) ? [] : [announcement]),
     ],
-    log: waitEndsAt ? [] : [{ at, actor, event: 'incident_escalated', subject: id, detail: { status, reason } }],
+    log: waitEndsAt ? [] : [{ at, actor, event: 'incident_escalated', subject: id, detail }],
   };
 }
 
@@ -81,7 +86,7 @@ export function buildEscalation(
 function isSecondForGroup(incident: Incident | NewIncident): boolean {
   const { investigation, notified, remediations } = incident;
   const isEnding = 'status' in incident && incident.status === 'open' && remediations.length === 0;
-  return isEnding && investigation?.isForGroup === true && (notified?.reason ?? noActionReason) !== noActionReason;
+  return isEnding && investigation?.isForGroup === true && notified !== undefined && notified.topic !== noActionTopic;
 }
 
 const createMarker = ({ tenant, id }: Incident, since: string): Write =>
@@ -99,7 +104,7 @@ export async function updateEscalationMarker(
   return marker ? [deleteItem(marker)] : [];
 }
 
-const noActionReason = 'nothing needs doing';
+const noActionTopic = 'no_action';
 
 /**
  * Leaves an incident as it is, because nothing needs doing. It has the stored status of an escalated one, so that it stays
@@ -111,13 +116,13 @@ export function buildNoActionNotice(
   { at, actor }: Pick<AuditEntryDraft, 'at' | 'actor'>,
 ): { writes: Write[]; log: AuditEntryDraft[] } {
   const { id, triage, notified: earlier } = stored.value;
-  const notified = { reason: noActionReason, severity: triage?.severity ?? 'medium' };
+  const notified = { topic: noActionTopic, severity: triage?.severity ?? 'medium' };
   const isNew = !isRepeat(earlier, notified);
   const next: Incident = {
     ...stored.value,
     status: 'escalated',
     needsNoAction: true,
-    reason: noActionReason,
+    reasons: [{ type: 'no_action' }],
     updatedAt: at,
     waitEndsAt: undefined,
     ...(isNew && { notified, acknowledged: undefined }),
@@ -137,13 +142,24 @@ export function buildNoActionNotice(
   };
 }
 
-/** Counts and durations in a reason change from one investigation to the next, so numbers are not compared. */
-function isRepeat(previous: Notified | undefined, next: Notified): boolean {
-  if (previous === undefined || isMoreSevere(next.severity, previous.severity)) return false;
-  return previous.reason.replace(/\d+/g, '') === next.reason.replace(/\d+/g, '');
+/**
+ * Identifies what an escalation is about: the types of its reasons, what they concern, and the causes that were found.
+ * Messages are left out, because their counts and durations change from one investigation to the next.
+ */
+function getTopic(reasons: readonly StatusReason[], { diagnosis }: NewIncident): string {
+  const getSubject = (reason: StatusReason) => {
+    if (reason.type === 'evidence_gap') return reason.kind;
+    if (reason.type === 'alert_firing') return reason.alert;
+    return 'by' in reason ? reason.by : '';
+  };
+  const causes = (diagnosis?.findings ?? []).map(({ cause, object }) => `${cause.id} ${formatResource(object)}`);
+  return deriveId(...new Set(reasons.map((reason) => `${reason.type} ${getSubject(reason)}`)), ...causes.sort());
 }
+
+const isRepeat = (previous: Notified | undefined, next: Notified): boolean =>
+  previous !== undefined && previous.topic === next.topic && !isMoreSevere(next.severity, previous.severity);
 
 /** Returns the field that makes the next escalation count as new, whatever its reason. */
 export const forgetEscalationReason = ({ notified }: Incident): Pick<Incident, 'notified'> => ({
-  notified: notified && { ...notified, reason: '' },
+  notified: notified && { severity: notified.severity },
 });

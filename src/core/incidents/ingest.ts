@@ -2,6 +2,7 @@ import type { Alert } from '../../contracts/alerts/alert.ts';
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { hasFiringAlerts } from '../../contracts/incidents/incident.ts';
 import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
 import { findOwningProject } from '../../contracts/tenancy/project.ts';
 import { getCorrelationScope } from '../alerts/clusters.ts';
@@ -16,7 +17,6 @@ import {
 import { computeFingerprint, getCorrelationKey } from '../alerts/fingerprint.ts';
 import {
   type AlertDelivery,
-  hasFiringAlerts,
   type IncomingAlert,
   type IngestContext,
   type IngestResult,
@@ -199,7 +199,7 @@ async function buildNewIncident(store: Store, context: IngestContext, routed: Ro
     id,
     tenant,
     status: 'open',
-    reason: 'being investigated',
+    reasons: [{ type: 'investigating' }],
     webhook: delivery.webhook,
     cluster,
     project: context.project ?? findOwningProject(projects, { cluster, namespace: alert.namespace }),

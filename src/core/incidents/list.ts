@@ -4,6 +4,7 @@ import type { IncidentQuery } from '../../contracts/api/lifecycle.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import { matchesQuery } from '../../views/incidents/filter.ts';
+import { toIncidentView } from '../../views/incidents/status-reason.ts';
 import { getUrgencyKey } from '../../views/incidents/urgency.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { indexes, keys } from '../platform/store/keys.ts';
@@ -16,8 +17,10 @@ const maxRanked = 1000;
 const urgentCursor = 'urgent:';
 
 /** Reads a page of a tenant's incidents. With filters, a page can be short or empty. */
-export const listIncidents = (store: Store, tenant: string, query: IncidentQuery): Promise<IncidentList> =>
-  query.sort === 'urgent' ? listUrgentFirst(store, tenant, query) : listNewestFirst(store, tenant, query);
+export async function listIncidents(store: Store, tenant: string, query: IncidentQuery): Promise<IncidentList> {
+  const { items, cursor } = await (query.sort === 'urgent' ? listUrgentFirst : listNewestFirst)(store, tenant, query);
+  return { items: items.map(toIncidentView), cursor };
+}
 
 const listNewestFirst = (store: Store, tenant: string, query: IncidentQuery, isListed = (_: Incident) => false) =>
   readFilteredPage(schemas.incident, query, {
@@ -32,7 +35,7 @@ const listNewestFirst = (store: Store, tenant: string, query: IncidentQuery, isL
   });
 
 /** Lists the incidents that have not ended by urgency, and then the others, newest first. */
-async function listUrgentFirst(store: Store, tenant: string, query: IncidentQuery): Promise<IncidentList> {
+async function listUrgentFirst(store: Store, tenant: string, query: IncidentQuery) {
   const { limit, cursor = urgentCursor } = query;
   const marked = await listMarkedIds(store, tenant);
   const isRanked = ({ id, status }: Incident) => marked.has(id) && !hasEnded(status);

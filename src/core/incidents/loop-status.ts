@@ -3,6 +3,7 @@ import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { hasSimulationFlag, toDataset } from '../../contracts/deployment/simulation.ts';
 import type { AuditEntry, EventName } from '../../contracts/incidents/audit-log.ts';
 import { getStatusView } from '../../views/incidents/lifecycle.ts';
+import { describeReasons } from '../../views/incidents/status-reason.ts';
 import { readMetrics } from '../learning/metrics.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';
@@ -28,7 +29,7 @@ function listStages(log: readonly AuditEntry[], openedAt: Instant): LoopStatus['
 /** Summarizes an incident's attempts, or throws `NotFound`. */
 export async function loadLoopStatus(store: Store, tenant: string, id: string, now: Instant): Promise<LoopStatus> {
   const incident = (await requireIncident(store, { tenant, incident: id })).value;
-  const { reason, openedAt, closedAt } = incident;
+  const { openedAt, closedAt } = incident;
   const { alerts, proposals, episodes = [] } = await loadIncidentDetails(store, incident);
   const log = (await loadItems(store, schemas.log, incidentPartition(tenant, id), prefixes.log)).map(
     ({ value }) => value,
@@ -46,7 +47,7 @@ export async function loadLoopStatus(store: Store, tenant: string, id: string, n
     id,
     link: `/api/v1/reflexion/workflows/${id}`,
     status: loop,
-    reason,
+    reason: describeReasons(incident),
     success,
     pod: alerts[0]?.alert.labels.pod ?? null,
     strategy: plan?.strategy ? { ...plan.strategy, confidence: plan.confidence, basis: plan.basis } : null,

@@ -5,8 +5,10 @@ import type { Actor, AuditEntryDraft } from '../../contracts/incidents/audit-log
 import { copyComments } from '../../contracts/incidents/comments.ts';
 import type { AlertRecord, Incident, Triage } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
+import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { formatCount } from '../../text/text.ts';
 import { getStatusName, incidentLabels } from '../../views/incidents/lifecycle.ts';
+import { describeReasons } from '../../views/incidents/status-reason.ts';
 import { markDirty, markGuessedAlerts, maxAlertsPerTransaction, takeAlertBatch } from '../alerts/incoming.ts';
 import { carryRejections } from '../learning/rejections.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
@@ -125,7 +127,8 @@ export async function buildRecordMove(store: Store, { tenant, target }: AlertMov
 
 async function buildMergeWrites(store: Store, merge: Merge, { source, target }: IncidentPair): Promise<Write[]> {
   const { tenant, now } = merge;
-  const reason = `merged into ${merge.target}: ${merge.reason}`;
+  const reasons: StatusReason[] = [{ type: 'merged', into: merge.target, basis: merge.reason }];
+  const reason = describeReasons({ ...source.value, reasons });
   const cancelled = await buildCancellation(store, source.value, reason, { at: now, actor: merge.actor });
   const active = await loadItem(store, schemas.active, keys.active(tenant, merge.source));
   // A user can merge incidents with different causes, so the moved alerts count as new.
@@ -136,7 +139,7 @@ async function buildMergeWrites(store: Store, merge: Merge, { source, target }: 
     updateItem(schemas.incident, source, {
       ...source.value,
       status: 'closed',
-      reason,
+      reasons,
       review: undefined,
       dirty: false,
       mergedInto: merge.target,

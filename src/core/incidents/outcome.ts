@@ -3,6 +3,7 @@ import { addSeconds } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { awaitsOtherFault, isHealthyAgain, type Remediation } from '../../contracts/remediation/remediation.ts';
 import { hasFixFailed } from '../../contracts/remediation/verification.ts';
+import { describeReasons } from '../../views/incidents/status-reason.ts';
 import { hasOutage } from '../alerts/incoming.ts';
 import { recheckSeconds } from '../execution/verification/schedule.ts';
 import { isTemporary } from '../planning/mitigation.ts';
@@ -69,7 +70,10 @@ export async function buildOutcome(
     const update = updateItem(schemas.incident, stored, { ...incident, status, updatedAt: now });
     return combine({ writes: [update, reconciliation] });
   }
-  const followUp = end.status === 'escalated' ? await planFollowUp?.({ remediations, reason: end.reason }) : undefined;
+  const followUp =
+    end.status === 'escalated'
+      ? await planFollowUp?.({ remediations, reason: describeReasons({ ...incident, ...end }) })
+      : undefined;
   if (followUp !== undefined) {
     // The remediations of two investigations are told apart by their start time.
     const restart = {

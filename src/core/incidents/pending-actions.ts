@@ -4,6 +4,7 @@ import type { Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { AnyRequest } from '../../shared/remediation/request.ts';
 import { getStatusName } from '../../views/incidents/lifecycle.ts';
+import { describeReasons } from '../../views/incidents/status-reason.ts';
 import { isOpen } from '../approvals/requests.ts';
 import { loadEpisodes } from '../learning/memory.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';
@@ -20,7 +21,7 @@ export async function listPendingActions(
   viewer: Principal,
 ): Promise<PendingAction[]> {
   const { store } = ports;
-  const { tenant, id, review, triage, reason } = incident;
+  const { tenant, id, review, triage } = incident;
   const requests = await listItems(store, anyRequest, incidentPartition(tenant, id), prefixes.approvalRequest);
   const actions: PendingAction[] = [];
   if (review !== undefined && triage !== undefined)
@@ -31,7 +32,12 @@ export async function listPendingActions(
     actions.push({ name: getActionName(value), expiresAt: value.expiresAt, approvalRequest });
   }
   if (getStatusName(incident) === 'escalated')
-    actions.push({ name: 'escalation', expiresAt: null, reason, attempts: await loadEpisodes(store, tenant, id) });
+    actions.push({
+      name: 'escalation',
+      expiresAt: null,
+      reason: describeReasons(incident),
+      attempts: await loadEpisodes(store, tenant, id),
+    });
   return actions;
 }
 

@@ -20,7 +20,7 @@ import { forgetEscalationReason } from './escalation.ts';
 import { type FlapState, hasNewAlerts, isExpectedBack, isFlapping, judgeReturns } from './flapping.ts';
 import { findOtherOutage } from './other-faults.ts';
 import { claimReturnCheck } from './rediagnosis/schedule.ts';
-import { claimResolutionCheck, describeClosing, getResolutionTime, needsOwnReading } from './resolution.ts';
+import { claimResolutionCheck, getClosingReason, getResolutionTime, needsOwnReading } from './resolution.ts';
 import { getGroupWaitSeconds, isExecuting, isFailedUndo, isLikelyToRefire } from './status.ts';
 import {
   buildClosing,
@@ -140,12 +140,12 @@ function updateFlapping(
  * @returns Undefined if the incident does not wait.
  */
 async function reviewWait(store: Store, stored: Stored<Incident>, now: Instant): Promise<Transition | undefined> {
-  const { status, reason, waitEndsAt } = stored.value;
+  const { status, reasons, waitEndsAt } = stored.value;
   if (status !== 'escalated' || waitEndsAt === undefined) return undefined;
   // While the other incident lasts, it is the one that notifies users.
   const isSilent = (await findOtherOutage(store, stored.value)) !== undefined;
   if (waitEndsAt <= now)
-    return buildEnding(store, stored, { status, reason, isSilent }, fromStep('deliver-outbox', now));
+    return buildEnding(store, stored, { status, reasons, isSilent }, fromStep('deliver-outbox', now));
   const sooner = addSeconds(now, recoveryGraceSeconds);
   if (isSilent || waitEndsAt <= sooner) return combine();
   return combine({ writes: [updateItem(schemas.incident, stored, { ...stored.value, waitEndsAt: sooner })] });
@@ -278,8 +278,8 @@ function isPaused({ incident, remediations, now }: State): boolean {
   const { status, notified, triage, restartedAt = '' } = incident;
   const expired = remediations.filter(({ outcome, openedAt }) => outcome === 'expired' && openedAt >= restartedAt);
   const last = expired.find(({ id }) => incident.remediations.includes(id));
-  // An alert that had stopped clears the reason of the last notification.
-  const isRepeat = notified?.reason && !hasNewAlerts(incident) && !isMoreSevere(triage?.severity, notified.severity);
+  // An alert that had stopped clears the topic of the last notification.
+  const isRepeat = notified?.topic && !hasNewAlerts(incident) && !isMoreSevere(triage?.severity, notified.severity);
   if (status !== 'escalated' || !isRepeat || last?.endedAt === undefined) return false;
   const investigations = new Set(expired.map(({ openedAt }) => openedAt)).size;
   const { min, max } = unansweredPauseSeconds;
@@ -324,9 +324,9 @@ async function apply(
     case 'hold':
       return combine();
     case 'close':
-      return buildClosing(store, stored, { reason: describeClosing(objection), closedAs: 'resolved' }, origin);
+      return buildClosing(store, stored, { reasons: [getClosingReason(objection)], closedAs: 'resolved' }, origin);
     case 'expire_review':
-      return buildEnding(store, stored, { status: 'escalated', reason: 'the triage was not reviewed in time' }, origin);
+      return buildEnding(store, stored, { status: 'escalated', reasons: [{ type: 'review_expired' }] }, origin);
     case 'investigate':
       return investigateAgain(store, stored, state);
   }

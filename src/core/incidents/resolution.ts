@@ -2,7 +2,7 @@
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { type Finding, splitFindings } from '../../contracts/diagnosis/diagnosis.ts';
 import type { AlertRecord, Incident } from '../../contracts/incidents/incident.ts';
-import { formatDuration } from '../../views/common/time.ts';
+import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { describeObjection, formatFindingTitle } from '../../views/incidents/overview.ts';
 import { listViolatedQueries } from '../diagnosis/alert-query/lapse.ts';
 import { toTargetKey } from '../evidence/format.ts';
@@ -56,10 +56,10 @@ export function describeRemainingFinding(incident: Incident, present: readonly F
 }
 
 /** Returns the reason for closing an incident whose alerts have resolved. */
-export const describeClosing = (objection: string | undefined): string =>
-  objection === undefined
-    ? 'all alerts have resolved'
-    : `all alerts have been resolved for ${formatDuration(maxOpenSeconds)}, although ${objection}`;
+export const getClosingReason = (objection: string | undefined): StatusReason => ({
+  type: 'alerts_resolved',
+  ...(objection !== undefined && { despite: { objection, seconds: maxOpenSeconds } }),
+});
 
 /** Records why an incident stays open. It keeps its `updatedAt`, because that is no progress. */
 export function buildObjection(stored: Stored<Incident>, objection: string, origin: Origin): Transition {

@@ -3,9 +3,11 @@
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
+import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { getExecutionName, type Remediation } from '../../contracts/remediation/remediation.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { addPeriod } from '../../text/text.ts';
+import { describeReasons } from '../../views/incidents/status-reason.ts';
 import { withdrawApprovalRequests } from '../approvals/outbox.ts';
 import { loadProposalOperations } from '../execution/operation-records.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';
@@ -16,6 +18,7 @@ import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { loadItem, parseList, requireItem } from '../platform/store/read.ts';
 import { createItem, deleteItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { buildResumption, isStarting } from './resume.ts';
+import { toReasons } from './status.ts';
 import {
   buildEnding,
   buildEntry,
@@ -104,10 +107,12 @@ export async function restartIncident(
     const endings = await Promise.all(open.map((remediation) => endRemediation(store, remediation, origin)));
     const alerts = await store.query({ pk: incidentPartition(tenant, incident), prefix: prefixes.alert, limit: 1 });
     const unfinished = endings.find(({ outcome }) => outcome === 'failed');
-    const reason = (unfinished ?? endings[0])?.reason ?? 'Mendgate was upgraded during the investigation';
+    const ending = unfinished ?? endings[0];
+    const reasons: StatusReason[] = ending ? toReasons([ending]) : [{ type: 'upgraded' }];
+    const reason = describeReasons({ ...stored.value, reasons });
     const next =
       unfinished || row.value.needsUser || alerts.items.length === 0
-        ? await buildEnding(store, stored, { status: 'escalated', reason }, origin)
+        ? await buildEnding(store, stored, { status: 'escalated', reasons }, origin)
         : await buildNextInvestigation(store, stored, { reason }, origin);
     const withdrawals = await withdrawApprovalRequests(store, { tenant, incident, now: origin.at });
     return { output: null, ...combine({ writes: [deleteItem(row), ...withdrawals] }, ...endings, next) };
@@ -137,5 +142,5 @@ async function endRemediation(store: Store, stored: Stored<Remediation>, origin:
   const writes = [updateItem(schemas.remediation, stored, ended)];
   if (outcome === 'withdrawn')
     writes.push(updateItem(schemas.proposal, proposal, { ...proposal.value, status: 'withdrawn' }));
-  return { outcome, reason, writes, log: [buildEntry(origin, 'remediation_closed', id, { outcome, reason })] };
+  return { id, outcome, reason, writes, log: [buildEntry(origin, 'remediation_closed', id, { outcome, reason })] };
 }

@@ -45,7 +45,7 @@ export async function splitIncident(store: Store, move: AlertMove, alertIds: rea
       id: target,
       tenant,
       status: 'open',
-      reason: 'being investigated',
+      reasons: [{ type: 'investigating' }],
       webhook,
       cluster,
       project: stored.value.project,

@@ -4,6 +4,7 @@ import { IncidentState, type PendingAction, StateStep } from '../../contracts/in
 import type { AnyRequest } from '../../shared/remediation/request.ts';
 import { normalizeLine } from '../../text/text.ts';
 import { getStatusView } from '../../views/incidents/lifecycle.ts';
+import { describeReasons } from '../../views/incidents/status-reason.ts';
 import { formatApprovalName, isOpen } from '../approvals/requests.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';
@@ -70,7 +71,7 @@ function buildState(incident: Incident, log: readonly AuditEntry[], pendingActio
     policy: IncidentState.shape.policy.safeParse(policy).data ?? null,
     pendingActions,
     log: log.slice(-limits.logLines).map(toLogLine),
-    error: step === 'error' ? normalizeLine(incident.reason, limits.errorLength) : null,
+    error: step === 'error' ? normalizeLine(describeReasons(incident), limits.errorLength) : null,
   };
 }
 

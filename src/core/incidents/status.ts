@@ -1,6 +1,7 @@
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { IncidentStatus } from '../../contracts/incidents/lifecycle.ts';
+import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
 import {
   awaitsOtherFault,
   hasLostRecovery,
@@ -19,10 +20,9 @@ export function deriveFinalStatus(
   remediations: readonly Remediation[],
   hasOutage: boolean,
 ):
-  | { status: Extract<IncidentStatus, 'recovered' | 'looks_healthy' | 'escalated' | 'closed'>; reason: string }
+  | { status: Extract<IncidentStatus, 'recovered' | 'looks_healthy' | 'escalated' | 'closed'>; reasons: StatusReason[] }
   | undefined {
   if (remediations.length === 0 || remediations.some((remediation) => remediation.status !== 'ended')) return undefined;
-  const reason = joinReasons(remediations);
   const healthy = remediations.filter(({ outcome }) => isHealthyAgain(outcome));
   // A fix that was kept is completed by a later one that ends the symptoms.
   const isComplete = ({ outcome, endedAt = '' }: Remediation) =>
@@ -30,8 +30,8 @@ export function deriveFinalStatus(
   if (remediations.every(isComplete)) {
     const confirmed = healthy.filter(({ outcome }) => outcome === 'recovered');
     return confirmed.length > 0
-      ? { status: 'recovered', reason: joinReasons(confirmed) }
-      : { status: 'looks_healthy', reason: joinReasons(healthy) };
+      ? { status: 'recovered', reasons: toReasons(confirmed) }
+      : { status: 'looks_healthy', reasons: toReasons(healthy) };
   }
   const hasWithdrawal = remediations.some(({ outcome }) => outcome === 'withdrawn');
   const canClose = remediations.every(
@@ -41,15 +41,16 @@ export function deriveFinalStatus(
       outcome === 'withdrawn' ||
       (!hasOutage && outcome === 'rejected'),
   );
-  return { status: canClose ? 'closed' : 'escalated', reason };
+  return { status: canClose ? 'closed' : 'escalated', reasons: toReasons(remediations) };
 }
 
 /** Whether any of an incident's current remediations has ended its symptom and left the cause in place. */
 export const hasMitigation = (remediations: readonly Remediation[]): boolean =>
   remediations.some(({ outcome, recovery }) => recovery === 'mitigated' && !hasLostRecovery({ outcome, recovery }));
 
-const joinReasons = (remediations: readonly Remediation[]): string =>
-  [...new Set(remediations.map(({ reason }) => reason))].join('; ');
+/** Returns the endings of remediations as the reasons for their incident's status. */
+export const toReasons = (remediations: readonly Pick<Remediation, 'id' | 'reason'>[]): StatusReason[] =>
+  remediations.map(({ id, reason }) => ({ type: 'plan_ended', remediation: id, result: reason }));
 
 /** Whether a remediation is changing its target or verifying the change. */
 export const isExecuting = ({ status }: Remediation): boolean => status === 'running' || status === 'verifying';

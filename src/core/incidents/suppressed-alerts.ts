@@ -1,6 +1,7 @@
 import type { SuppressedAlert } from '../../contracts/alerts/suppression.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
+import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { type AlarmLookup, createAlarmLookup } from '../alerts/alarms/lookup.ts';
 import { getRecheckTime, recheckAlarm } from '../alerts/alarms/suppression.ts';
 import { pruneSilences } from '../alerts/silences.ts';
@@ -122,14 +123,14 @@ async function buildResumed(
   if (hasEnded(reported.value.status) || reported.value.alerts > 0) return update;
   return combine(
     update,
-    await buildClosing(store, reported, { reason: 'the heartbeat has resumed' }, fromStep('sweep', now)),
+    await buildClosing(store, reported, { reasons: [{ type: 'heartbeat_resumed' }] }, fromStep('sweep', now)),
   );
 }
 
 function buildMissing(stored: Stored<SuppressedAlert>, id: string, now: Instant): Transition {
   const { tenant, alert, webhook, lastSeenAt } = stored.value;
   const title = `Heartbeat ${alert.title} has stopped`;
-  const reason = `no heartbeat from webhook ${webhook} since ${lastSeenAt}; check the monitoring system, because alerts may be lost`;
+  const reasons: StatusReason[] = [{ type: 'heartbeat_missing', webhook, since: lastSeenAt }];
   const incident = {
     id,
     tenant,
@@ -148,5 +149,5 @@ function buildMissing(stored: Stored<SuppressedAlert>, id: string, now: Instant)
     writes: [updateItem(schemas.suppressedAlert, stored, { ...stored.value, incident: id })],
     log: [buildEntry(origin, 'incident_opened', id, { title })],
   };
-  return combine(opening, buildEscalation(incident, { reason, severity: 'high' }, origin));
+  return combine(opening, buildEscalation(incident, { reasons, severity: 'high' }, origin));
 }

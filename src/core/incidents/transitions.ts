@@ -6,8 +6,10 @@ import type { StepId } from '../../contracts/deployment/wiring.ts';
 import type { Actor, AuditEntryDraft, EventName } from '../../contracts/incidents/audit-log.ts';
 import { getAlertState, type Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
+import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
 import { getStatusName } from '../../views/incidents/lifecycle.ts';
+import { describeReasons } from '../../views/incidents/status-reason.ts';
 import { cancelApprovalRequest } from '../approvals/outbox.ts';
 import { buildVeto } from '../approvals/vetoes.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
@@ -171,8 +173,14 @@ async function keepVisible(store: Store, incident: Incident, ending: Ending): Pr
   const isVerified = isHealthyAgain(status) && verifiedRevision === alertRevision;
   if (status === 'escalated' || isDismissed || isVerified) return ending;
   const alert = await findFiringAlert(store, incident);
-  const problem = alert ? `the alert "${alert.title}" is firing` : incident.resolution?.objection;
-  return problem === undefined ? ending : { ...ending, status: 'escalated', reason: `${problem}; ${ending.reason}` };
+  const escalate = (first: StatusReason): Ending => ({
+    ...ending,
+    status: 'escalated',
+    reasons: [first, ...ending.reasons],
+  });
+  if (alert !== undefined) return escalate({ type: 'alert_firing', alert: alert.title });
+  const objection = incident.resolution?.objection;
+  return objection === undefined ? ending : escalate({ type: 'still_observed', objection });
 }
 
 /**
@@ -186,7 +194,7 @@ export async function buildEnding(
   origin: Origin,
 ): Promise<Transition> {
   const ending = await keepVisible(store, stored.value, proposed);
-  const { status, reason, closedAs } = ending;
+  const { status, reasons, closedAs } = ending;
   const { tenant, id, notified, triage } = stored.value;
   const { at, actor } = origin;
   const active = await loadItem(store, schemas.active, keys.active(tenant, id));
@@ -205,7 +213,7 @@ export async function buildEnding(
   const next: Incident = {
     ...stored.value,
     status,
-    reason,
+    reasons,
     closedAs,
     isMitigated: ending.isMitigated || undefined,
     review: undefined,
@@ -230,7 +238,8 @@ export async function buildEnding(
       ...(actor.kind === 'user' && { except: actor.id }),
     }),
   );
-  return { writes, log: [buildEntry(origin, 'incident_closed', id, { status: getStatusName(next), reason })] };
+  const detail = { status: getStatusName(next), reason: describeReasons(next) };
+  return { writes, log: [buildEntry(origin, 'incident_closed', id, detail)] };
 }
 
 /** Returns the highest severity of an incident's alerts, and at least `medium`. */
@@ -250,11 +259,11 @@ function queueFixSearch({ tenant, id: incident, updatedAt: at, closedAt = at }: 
 export async function buildClosing(
   store: Store,
   stored: Stored<Incident>,
-  closing: Pick<Ending, 'reason' | 'closedAs'>,
+  closing: Pick<Ending, 'reasons' | 'closedAs'>,
   origin: Origin,
 ): Promise<Transition> {
   return combine(
-    await buildCancellation(store, stored.value, closing.reason, origin),
+    await buildCancellation(store, stored.value, describeReasons({ ...stored.value, ...closing }), origin),
     await buildEnding(store, stored, { status: 'closed', ...closing }, origin),
   );
 }
@@ -295,7 +304,7 @@ export async function buildNextInvestigation(
   const next: Incident = {
     ...stored.value,
     status: 'open',
-    reason: `being investigated again: ${reason}`,
+    reasons: [{ type: 'investigating', trigger: reason }],
     investigation: { number, execution, startedAt: addSeconds(at, waitSeconds), isForGroup },
     remediations: [],
     ...(origin.actor.kind === 'user' && { restartedAt: at }),

@@ -7,6 +7,7 @@ import type { Citation } from '../../contracts/knowledge/citation.ts';
 import { shortenAround } from '../../text/excerpt.ts';
 import { formatWithDiff } from '../../views/diagnosis/evidence.ts';
 import { formatWithResource } from '../../views/diagnosis/observation.ts';
+import { describeReasons } from '../../views/incidents/status-reason.ts';
 import { mayQuoteLogs } from '../knowledge/log-documents.ts';
 import { maskText } from '../platform/common/masking.ts';
 import { redactJson, redactText } from '../platform/common/redaction.ts';
@@ -85,7 +86,7 @@ function describeIncident(incident: Incident, sendLogs: boolean): Source {
   const { title, cluster, namespace, workload, openedAt, status } = incident;
   const location = [cluster, namespace, workload].filter(Boolean).join('/');
   // The reason for a status can quote a log.
-  const reason = sendLogs ? incident.reason : 'details withheld';
+  const reason = sendLogs ? describeReasons(incident) : 'details withheld';
   return { from: 'incident', message: `${title} in ${location}, opened ${openedAt}, now ${status}: ${reason}` };
 }
 

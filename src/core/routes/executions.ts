@@ -55,7 +55,7 @@ export const executionHandlers = defineHandlers('executions', {
         tenant,
         project,
         title,
-        reason,
+        reasons: [{ type: 'requested', request: reason }],
         cluster,
         openedAt: at,
         updatedAt: at,

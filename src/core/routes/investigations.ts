@@ -3,6 +3,7 @@ import { addSeconds } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { statusViews } from '../../contracts/incidents/lifecycle.ts';
 import { normalizeLine, normalizeText } from '../../text/text.ts';
+import { toIncidentView } from '../../views/incidents/status-reason.ts';
 import { resolveClusters } from '../alerts/clusters.ts';
 import { extractAlertContext } from '../alerts/labels.ts';
 import { alertLimits } from '../alerts/normalize.ts';
@@ -32,7 +33,10 @@ export const investigationHandlers = defineHandlers('investigations', {
     const scope = { tenant: request.user.tenant, incident: body.incident };
     const incident = await waitForIncident(ports, scope, wait, ({ status }) => status !== 'open');
     if (incident === undefined) return { status: 202, body };
-    return ok({ ...body, result: { incident, plans: await summarizePlans(ports.store, incident) } });
+    return ok({
+      ...body,
+      result: { incident: toIncidentView(incident), plans: await summarizePlans(ports.store, incident) },
+    });
   },
   'investigate-namespace': async (ports, request) => {
     const caller = request.user;

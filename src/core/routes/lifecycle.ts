@@ -2,7 +2,9 @@ import type { SuppressedAlert } from '../../contracts/alerts/suppression.ts';
 import type { TriageFeedback } from '../../contracts/api/lifecycle.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { BandOverride, Incident } from '../../contracts/incidents/incident.ts';
+import { type IncidentView } from '../../contracts/incidents/incident.ts';
 import { containsWords } from '../../views/incidents/filter.ts';
+import { toIncidentView } from '../../views/incidents/status-reason.ts';
 import { createSilence, expireSilence, listSilences } from '../alerts/silences.ts';
 import { signBandOverride } from '../approvals/band-override.ts';
 import { buildCommand, buildTriageFeedback } from '../incidents/commands.ts';
@@ -45,12 +47,12 @@ export const lifecycleHandlers = defineHandlers('lifecycle', {
     } as const;
     if (command.command === 'merge') await mergeIncidents(store, { ...move, reason: `requested by ${id}` });
     else await splitIncident(store, move, command.alerts);
-    return ok((await requireIncident(store, { tenant, incident: target })).value);
+    return ok(toIncidentView((await requireIncident(store, { tenant, incident: target })).value));
   },
   'erase-incident': async ({ store, clock }, { user, params }) => {
     const scope = { tenant: user.tenant, incident: params.incident };
     await requestErasure(store, scope, { at: clock.now(), actor: { kind: 'user', id: user.id } });
-    return { status: 202, body: (await requireIncident(store, scope)).value };
+    return { status: 202, body: toIncidentView((await requireIncident(store, scope)).value) };
   },
   'list-silences': async (ports, { user }) =>
     ok({ items: await listSilences(ports.store, user.tenant, ports.clock.now()), cursor: null }),
@@ -97,7 +99,7 @@ export async function reviewTriage(
   ports: TriagePorts,
   request: UserRequest<'incident'>,
   feedback: TriageFeedback,
-): Promise<Incident> {
+): Promise<IncidentView> {
   const { band } = feedback;
   const bandOverride = band === undefined ? undefined : await authorizeBand(ports, request, band);
   return changeIncident(ports, request, (stored, origin) =>
@@ -131,7 +133,7 @@ export async function changeIncident(
   { store, clock }: ChangePorts,
   request: UserRequest<'incident'>,
   build: (stored: Stored<Incident>, origin: Origin) => Promise<Transition>,
-): Promise<Incident> {
+): Promise<IncidentView> {
   const { tenant, id } = request.user;
   const scope = { tenant, incident: request.params.incident };
   await commit(store, scope, async () => {
@@ -146,5 +148,5 @@ export async function changeIncident(
       );
     return { output: null, ...(await build(stored, { at: clock.now(), actor: { kind: 'user', id } })) };
   });
-  return (await requireIncident(store, scope)).value;
+  return toIncidentView((await requireIncident(store, scope)).value);
 }

@@ -8,6 +8,7 @@ import type { AnyRequest } from '../../shared/remediation/request.ts';
 import { getUserTask } from '../../views/decision/request.ts';
 import { withholdCommands } from '../../views/decision/steps.ts';
 import { formatCitedLine } from '../../views/diagnosis/evidence.ts';
+import { describeReasons } from '../../views/incidents/status-reason.ts';
 import { canApprove } from '../approvals/approvers.ts';
 import {
   type ApprovalLink,
@@ -84,7 +85,7 @@ async function loadLinkDetails(ports: ViewPorts, link: ApprovalLink, now: string
     .map(({ value }) => value)
     .filter((item) => item.approvalRequest === approvalRequest.id);
   const open = isOpen(approvalRequest) && approvalRequest.expiresAt > now;
-  const { id, title, status, reason, cluster, namespace, workload, openedAt, triage } = storedIncident.value;
+  const { id, title, status, cluster, namespace, workload, openedAt, triage } = storedIncident.value;
   const { status: remediationStatus, outcome, recovery, reason: remediationReason, attempt } = remediation.value;
   // The caller may not be signed in, so apply the same redaction as in the email.
   const response = redactJson<OpenLinkResponse>({
@@ -93,7 +94,7 @@ async function loadLinkDetails(ports: ViewPorts, link: ApprovalLink, now: string
       id,
       title,
       status,
-      reason,
+      reason: describeReasons(storedIncident.value),
       cluster,
       ...(namespace !== undefined && { namespace }),
       ...(workload !== undefined && { workload }),

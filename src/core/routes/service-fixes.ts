@@ -46,7 +46,7 @@ function buildIncident(
   return {
     ...identity,
     title,
-    reason,
+    reasons: [{ type: 'requested', request: reason }],
     status: 'open',
     source: 'manual',
     webhook: 'api',

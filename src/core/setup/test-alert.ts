@@ -6,6 +6,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { isSettled } from '../../contracts/incidents/lifecycle.ts';
 import { formatRouting } from '../../views/channels/channel.ts';
+import { describeReasons } from '../../views/incidents/status-reason.ts';
 import { isTestIncident } from '../../views/setup/test-alert.ts';
 import { deriveIncidentId } from '../alerts/incoming.ts';
 import { loadClusterState } from '../diagnosis/collect/load.ts';
@@ -54,7 +55,7 @@ export async function loadTestAlertProgress(
   if (!isSettled(incident.status))
     return {
       incident: incident.id,
-      checks: [opened, { name: 'investigation', ...pending(incident.reason, runDoctor) }],
+      checks: [opened, { name: 'investigation', ...pending(describeReasons(incident), runDoctor) }],
     };
   return {
     incident: incident.id,
@@ -68,7 +69,8 @@ export async function loadTestAlertProgress(
 }
 
 async function checkCluster({ store, objects, inventory }: TestPorts, incident: Incident): Promise<Result> {
-  const { tenant, id, cluster, webhook, reason } = incident;
+  const { tenant, id, cluster, webhook } = incident;
+  const reason = describeReasons(incident);
   if (cluster === undefined) return skipped(`webhook ${webhook} has no default cluster`);
   const connected = inventory.clusters.find((candidate) => candidate.id === cluster);
   if (connected === undefined)

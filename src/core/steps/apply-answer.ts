@@ -1,4 +1,5 @@
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { emptyReasoning, type Reasoning } from '../../contracts/llm/reasoning.ts';
 import { addPeriod } from '../../text/text.ts';
 import { type AnswerPorts, readAnswer } from '../incidents/answers/read.ts';
@@ -92,10 +93,12 @@ function buildFindingWrites(
   if (first === undefined) return [];
   if (record === undefined)
     return [updateItem(schemas.incident, stored, { ...stored.value, diagnosis, updatedAt: now })];
-  const reason = `${first.origin === 'llm' ? 'LLM finding: ' : ''}${first.cause.title}`;
+  const reasons: StatusReason[] = [
+    { type: 'cause_found', cause: first.cause.title, isFromLlm: first.origin === 'llm' || undefined },
+  ];
   const id = deriveId(incident, receipt, 'llm-finding');
   return [
-    updateItem(schemas.incident, stored, { ...stored.value, health: 'unhealthy', diagnosis, reason, updatedAt: now }),
+    updateItem(schemas.incident, stored, { ...stored.value, health: 'unhealthy', diagnosis, reasons, updatedAt: now }),
     createItem(schemas.finding, keys.finding(tenant, incident, id), { ...record, id }),
   ];
 }

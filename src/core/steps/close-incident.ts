@@ -1,4 +1,4 @@
-import { hasFiringAlerts } from '../alerts/incoming.ts';
+import { hasFiringAlerts } from '../../contracts/incidents/incident.ts';
 import { buildEnding, combine, fromStep, requireInvestigatedIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import { commit } from '../platform/store/commit.ts';
@@ -16,7 +16,7 @@ export const closeIncident = defineStep({
     const receipt = getStepIdempotencyKey('close-incident', input);
     return commit<{ branch: 'closed' | 'untriaged' }>(store, { tenant, incident, receipt }, async () => {
       const stored = await requireInvestigatedIncident(store, input);
-      const { dirty, hasGroupedAlerts, flapping, reason, triage } = stored.value;
+      const { dirty, hasGroupedAlerts, flapping, reasons, triage } = stored.value;
       // A new alert joined and must be investigated first.
       if (dirty || hasGroupedAlerts) return { output: { branch: 'untriaged' } };
       const output = { branch: 'closed' } as const;
@@ -24,13 +24,13 @@ export const closeIncident = defineStep({
         const escalation = await buildEnding(
           store,
           stored,
-          { status: 'escalated', reason: 'the alerts are flapping' },
+          { status: 'escalated', reasons: [{ type: 'flapping' }] },
           origin,
         );
         return { output, ...combine(escalation, { writes: [await queueReconciliation(store, input)] }) };
       }
       const closedAs = hasFiringAlerts(stored.value) ? 'false_positive' : 'resolved';
-      return { output, ...(await buildEnding(store, stored, { status: 'closed', reason, closedAs }, origin)) };
+      return { output, ...(await buildEnding(store, stored, { status: 'closed', reasons, closedAs }, origin)) };
     });
   },
 });

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { NotSentError } from '../../contracts/common/errors.ts';
 import { secondsBetween } from '../../contracts/common/time.ts';
 import type { EvidenceRecord, Incident } from '../../contracts/incidents/incident.ts';
+import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { formatAwsLocation } from '../../views/common/resource.ts';
 import { collectInTurn } from '../incidents/collect/aws-queue.ts';
 import { readEvidence } from '../incidents/collect/examine.ts';
@@ -79,9 +80,9 @@ async function waitForCluster(
   stored: Stored<Incident>,
   refusal: NotSentError,
 ): Promise<Result> {
-  const { cluster, investigation, openedAt } = stored.value;
+  const { investigation, openedAt } = stored.value;
   if (secondsBetween(investigation?.startedAt ?? openedAt, clock.now()) > maxOutageSeconds) throw refusal;
-  await showReason(store, stored, `cluster ${cluster} is not responding; the investigation continues when it does`);
+  await showReason(store, stored, { type: 'waiting_for_cluster' });
   return { waitSeconds: retrySeconds.stalled };
 }
 
@@ -91,17 +92,12 @@ async function waitForAws(
   stored: Stored<Incident>,
   waitSeconds: number,
 ): Promise<Result> {
-  if (waitSeconds >= noticeableSeconds)
-    await showReason(
-      store,
-      stored,
-      'it waits for other incidents, so that Mendgate stays within the API quotas of AWS',
-    );
+  if (waitSeconds >= noticeableSeconds) await showReason(store, stored, { type: 'waiting_for_quota' });
   return { waitSeconds };
 }
 
 /** After a conflict, the next attempt writes it. */
-async function showReason(store: Store, stored: Stored<Incident>, reason: string): Promise<void> {
-  if (stored.value.reason !== reason)
-    await store.write([updateItem(schemas.incident, stored, { ...stored.value, reason })]);
+async function showReason(store: Store, stored: Stored<Incident>, reason: StatusReason): Promise<void> {
+  if (stored.value.reasons[0]?.type !== reason.type)
+    await store.write([updateItem(schemas.incident, stored, { ...stored.value, reasons: [reason] })]);
 }

@@ -3,10 +3,15 @@ import type { Instant } from '../../contracts/common/time.ts';
 import { getKubeContext } from '../../contracts/deployment/clusters.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis, HealthStatus } from '../../contracts/diagnosis/diagnosis.ts';
-import { type FindingRecord, getAlertState, type Incident } from '../../contracts/incidents/incident.ts';
-import { describeGap, isUnexplained } from '../../views/diagnosis/gaps.ts';
+import {
+  type FindingRecord,
+  getAlertState,
+  hasFiringAlerts,
+  type Incident,
+} from '../../contracts/incidents/incident.ts';
+import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
+import { isUnexplained } from '../../views/diagnosis/gaps.ts';
 import { isTestIncident } from '../../views/setup/test-alert.ts';
-import { hasFiringAlerts } from '../alerts/incoming.ts';
 import { loadAlertQueries } from '../diagnosis/alert-query/collect.ts';
 import { locateIncident } from '../diagnosis/aws/to-cluster.ts';
 import { loadSharedState } from '../diagnosis/collect/load.ts';
@@ -124,7 +129,7 @@ async function prepareDiagnosis(
     ? await buildEnding(
         store,
         withChanges(stored, { ...next, mergedInto: scan.owner.id }),
-        { status: 'closed', reason: `incident ${scan.owner.id} is already open for this cause` },
+        { status: 'closed', reasons: [{ type: 'duplicate', of: scan.owner.id }] },
         fromStep('diagnose-incident', now),
       )
     : combine(postponement ?? { writes: [updateItem(schemas.incident, stored, next)] }, {
@@ -188,32 +193,23 @@ async function postponeInStorm(
 
 /** Returns an incident with its diagnosis, and the health and reason that follow from it. */
 export function applyDiagnosis(incident: Incident, diagnosis: Diagnosis, isFiring: boolean, now: string) {
+  const apply = (health: HealthStatus, reason: StatusReason) => ({
+    ...incident,
+    health,
+    diagnosis,
+    reasons: [reason],
+    updatedAt: now,
+  });
+  const [finding] = diagnosis.findings;
+  if (finding) return apply('unhealthy', { type: 'cause_found', cause: finding.cause.title });
   // The namespace of a test alert is empty, which is no gap in the evidence.
-  if (isTestIncident(incident) && diagnosis.findings.length === 0) {
-    const reason = 'this is a test alert, and nothing needs to be fixed';
-    return {
-      ...incident,
-      health: 'unknown' as const,
-      diagnosis: { ...diagnosis, evidenceGaps: [] },
-      reason,
-      updatedAt: now,
-    };
-  }
+  if (isTestIncident(incident))
+    return { ...apply('unknown', { type: 'test_alert' }), diagnosis: { ...diagnosis, evidenceGaps: [] } };
   const starting = diagnosis.starting?.find(({ unavailable }) => unavailable || isFiring);
-  const health: HealthStatus =
-    diagnosis.findings.length > 0 ? 'unhealthy' : diagnosis.healthy && !starting ? 'healthy' : 'unknown';
-  const alertState = isFiring ? 'the alert is still firing, but ' : 'the alert has no data, and ';
-  const withoutAlert = hasMeasuredFailure(incident, now)
-    ? 'the problem was not over after the last fix, but no cause was found'
-    : 'no problems were found and the alert has resolved';
-  const reason = {
-    unhealthy: diagnosis.findings[0]?.cause.title ?? 'a problem was found',
-    healthy: hasFiringAlerts(incident)
-      ? `${incident.source === 'manual' ? '' : alertState}no cause was found`
-      : withoutAlert,
-    unknown: starting ? `too early to tell: ${starting.message}` : describeFirstGap(incident, diagnosis),
-  }[health];
-  return { ...incident, health, diagnosis, reason, updatedAt: now };
+  if (starting) return apply('unknown', { type: 'too_early', observation: starting.message });
+  if (!diagnosis.healthy) return apply('unknown', explainFirstGap(incident, diagnosis));
+  if (hasFiringAlerts(incident)) return apply('healthy', { type: 'no_cause', hasNoData: !isFiring || undefined });
+  return apply('healthy', { type: hasMeasuredFailure(incident, now) ? 'failure_remains' : 'no_problem' });
 }
 
 /** An application that is missing from its namespace may have been deleted, so the changes there still matter. */
@@ -223,13 +219,15 @@ const isOutsideCluster = ({ namespace, resource }: Incident, { findings, unlocat
   unlocated.some(({ kind, name }) => (kind === 'Host' || kind === 'Application') && name === resource?.name);
 
 /** Says why the health of an incident's resources is not known. */
-function describeFirstGap(incident: Incident, { evidenceGaps: [gap] }: Diagnosis): string {
-  if (gap === undefined) return 'could not collect evidence: unknown';
-  if (gap.observations !== undefined || isUnexplained(gap)) return gap.reason;
-  if (incident.notExamined) return `nothing was examined: ${gap.reason}`;
-  if (incident.isOutsideCluster && gap.ref === undefined) return gap.reason;
-  if (gap.ref?.type === 'log') return `no cause was found, but evidence is missing from ${describeGap(gap)}`;
-  return `could not collect evidence: ${gap.reason}`;
+function explainFirstGap(incident: Incident, { evidenceGaps }: Diagnosis): StatusReason {
+  const [gap = { source: '', reason: 'unknown' }] = evidenceGaps;
+  const { source, reason: problem, ref, observations } = gap;
+  const facts = { type: 'evidence_gap', source, problem } as const;
+  if (isUnexplained(gap)) return { ...facts, kind: 'unexplained' };
+  if (observations !== undefined) return { ...facts, kind: 'observed' };
+  if (incident.notExamined) return { ...facts, kind: 'not_examined' };
+  if (incident.isOutsideCluster && ref === undefined) return { ...facts, kind: 'outside' };
+  return { ...facts, kind: ref?.type === 'log' ? 'missing_log' : 'unreadable' };
 }
 
 function buildFindings(

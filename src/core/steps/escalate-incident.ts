@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { findEndingAfterFix } from '../incidents/ended-failure.ts';
 import { InvestigationState } from '../incidents/llm-state.ts';
 import { concludesNoAction } from '../incidents/no-action.ts';
@@ -28,14 +29,15 @@ export const escalateIncident = defineStep({
       if (question !== undefined || !isInvestigatedBy(stored.value, input.execution))
         return { output: { status: 'obsolete' } };
       const failure = describeWorkflowFailure(input.state);
-      const latest = failure ?? stored.value.reason;
-      const reason = followUp ? `after another investigation: ${latest}` : latest;
+      const latest: StatusReason[] =
+        failure === undefined ? stored.value.reasons : [{ type: 'workflow_failed', error: failure, isFromStep: true }];
+      const reasons: StatusReason[] = followUp ? [{ type: 'follow_up' }, ...latest] : latest;
       const needsNoAction = failure === undefined && concludesNoAction(stored.value);
-      const afterFix = failure === undefined ? await findEndingAfterFix(store, stored.value, reason, now) : undefined;
+      const afterFix = failure === undefined ? await findEndingAfterFix(store, stored.value, reasons, now) : undefined;
       const ending = await buildEnding(
         store,
         stored,
-        afterFix ?? { status: 'escalated', reason, needsNoAction },
+        afterFix ?? { status: 'escalated', reasons, needsNoAction },
         fromStep('escalate-incident', now),
       );
       const writes = [buildFollowUpRow('summarize', stored.value, now)];

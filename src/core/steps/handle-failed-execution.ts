@@ -19,7 +19,7 @@ export const handleFailedExecution = defineStep({
     cause: z.string(),
   }),
   async run(ports, { tenant, incident, now, error, cause }) {
-    const reason = `the workflow failed: ${formatWorkflowError(error, cause)}`;
+    const reason = { type: 'workflow_failed', error: formatWorkflowError(error, cause) } as const;
     return {
       escalated: await escalateIfAbandoned(ports, { tenant, incident, now, reason, by: 'handle-failed-execution' }),
     };

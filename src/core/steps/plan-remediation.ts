@@ -1,7 +1,9 @@
 import * as z from 'zod';
 import { Json } from '../../contracts/common/json.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { getOrigin } from '../../contracts/remediation/plan.ts';
+import { formatRefusal } from '../../views/incidents/status-reason.ts';
 import { hasLlm, InvestigationState, type LlmHandover } from '../incidents/llm-state.ts';
 import { queueRemediation } from '../incidents/planned-incident.ts';
 import { addCitations } from '../incidents/proposals/citations.ts';
@@ -126,13 +128,13 @@ async function openRemediations(
   const origin = fromStep('plan-remediation', now);
   const changes: Partial<Transition>[] = [];
   const opened: string[] = [];
-  const refusals: string[] = [];
+  const refusals: { object?: string; refusal: string }[] = [];
   for (const { finding, remediation, draft } of drafts) {
     const planSource = { type: 'finding', finding: finding.id } as const;
     if ('refused' in draft) {
       const object = formatObject(finding);
       const reason = `${object}: ${draft.refused}`;
-      refusals.push(hasSeveralObjects ? reason : draft.refused);
+      refusals.push({ ...(hasSeveralObjects && { object }), refusal: draft.refused });
       changes.push(
         refuseRemediation(origin, { id: remediation, incident, tenant, source: planSource, reason }, object),
       );
@@ -143,25 +145,24 @@ async function openRemediations(
     }
   }
   const planned = opened.length > 0;
-  const reason = planned
-    ? stored.value.reason
-    : `no plan: ${[...new Set(refusals)].join('; ') || describeNoFix(stored.value)}`;
-  if (!planned) changes.push({ log: [buildEntry(origin, 'plan_invalidated', incident, { refusals })] });
-  const next = { ...stored.value, reason, remediations: opened, updatedAt: now };
+  const missing: StatusReason = refusals.length > 0 ? { type: 'plans_refused', refusals } : explainNoFix(stored.value);
+  const detail = { refusals: refusals.map(formatRefusal) };
+  if (!planned) changes.push({ log: [buildEntry(origin, 'plan_invalidated', incident, detail)] });
+  const reasons = planned ? stored.value.reasons : [missing];
+  const next = { ...stored.value, reasons, remediations: opened, updatedAt: now };
   changes.push({ writes: [updateItem(schemas.incident, stored, next)] });
   return { output: { branch: planned ? 'planned' : 'none' }, ...combine(...changes) };
 }
 
-function describeNoFix(incident: Incident): string {
+function explainNoFix(incident: Incident): StatusReason {
   const findings = selectRelevantFindings(incident);
   const opposed = findings.flatMap(({ actions }) => actions).find(({ opinion }) => opinion?.verdict === 'opposed');
-  if (opposed) return `the LLM objects to "${opposed.message ?? opposed.id}": ${opposed.opinion?.reason}`;
+  if (opposed)
+    return { type: 'llm_objects', fix: opposed.message ?? opposed.id, objection: opposed.opinion?.reason ?? '' };
   const own = findings.find(({ origin }) => origin === 'llm');
-  if (own === undefined) return 'the findings do not explain this alert';
-  const fix = own.actions.some(({ onRequest }) => onRequest)
-    ? 'its fix is planned only on request'
-    : 'has no fix that Mendgate can run';
-  return `the LLM found "${own.cause.title}", but ${fix}`;
+  if (own === undefined) return { type: 'findings_unrelated' };
+  const hasFixOnRequest = own.actions.some(({ onRequest }) => onRequest) || undefined;
+  return { type: 'llm_has_no_plan', cause: own.cause.title, hasFixOnRequest };
 }
 
 const isLlmDraft = ({ finding }: Draft): boolean => getOrigin(finding.analysis) === 'llm';

@@ -1,10 +1,10 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { defaultAlertResolveSeconds } from '../../contracts/config/settings.ts';
+import { hasFiringAlerts } from '../../contracts/incidents/incident.ts';
 import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
 import { describeHold } from '../../views/remediation/policy.ts';
 import { formatSchedule } from '../../views/remediation/timing.ts';
-import { hasFiringAlerts } from '../alerts/incoming.ts';
 import { queueFollowUpEmails } from '../approvals/outbox.ts';
 import { deriveApprovalId, isOpen } from '../approvals/requests.ts';
 import { shareDescriptions } from '../diagnosis/aws/shared-descriptions.ts';

@@ -1,5 +1,6 @@
 import { addSeconds } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { describeReasons } from '../../views/incidents/status-reason.ts';
 import { triageAlerts } from '../alerts/triage/triage.ts';
 import { isLikelyToRefire } from '../incidents/status.ts';
 import { requireInvestigatedIncident, withChanges } from '../incidents/transitions.ts';
@@ -42,7 +43,7 @@ export const triageIncident = defineStep({
         hasGroupedAlerts: undefined,
         triagedAlerts: stored.value.alerts,
         updatedAt: now,
-        ...(!actionable && { reason: reasons.join('; ') }),
+        ...(!actionable && { reasons: [{ type: 'not_actionable', triage: reasons }] }),
       });
       const detail = { severity, category, confidence, actionable, reasons, by: settings.stamp };
       const log = [buildSystemEntry('triage-incident', now, 'incident_triaged', incident, detail)];
@@ -70,13 +71,13 @@ async function requestReview(
   input: StepInput,
 ): Promise<Write[]> {
   const review = timeoutSeconds === 0 ? {} : { expiresAt: addSeconds(input.now, timeoutSeconds) };
-  const reason = 'waiting for a user to review the triage';
+  const next: Incident = { ...stored.value, status: 'waiting', reasons: [{ type: 'review_pending' }], review };
   return [
-    updateItem(schemas.incident, stored, { ...stored.value, status: 'waiting', reason, review }),
+    updateItem(schemas.incident, stored, next),
     queueAnnouncement(stored.value, stored.rev, {
       at: input.now,
       event: 'review',
-      message: reason,
+      message: describeReasons(next),
       audience: 'approvers',
     }),
     queueFollowUp('summarize', { tenant: input.tenant, incident: input.incident, at: input.now }, input.execution),

@@ -2,6 +2,7 @@ import type { IncidentQuery } from '../../contracts/api/lifecycle.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded, type StatusFields } from '../../contracts/incidents/lifecycle.ts';
 import { getStatusName } from './lifecycle.ts';
+import { describeReasons } from './status-reason.ts';
 
 /** Whether the text contains every word of the query, in any case. */
 export function containsWords(text: string, query = ''): boolean {
@@ -14,7 +15,7 @@ export function containsWords(text: string, query = ''): boolean {
 
 /** Returns the text that a search of the incident list looks at. */
 export function getSearchText(incident: Incident): string {
-  const { id, title, cluster, namespace, workload, reason, assignee, triage, diagnosis } = incident;
+  const { id, title, cluster, namespace, workload, assignee, triage, diagnosis } = incident;
   const cause = diagnosis?.findings[0]?.cause;
   const location = [cluster, namespace, workload].join('/');
   return [
@@ -22,7 +23,7 @@ export function getSearchText(incident: Incident): string {
     title,
     incident.project,
     location,
-    reason,
+    describeReasons(incident),
     getStatusName(incident),
     assignee,
     triage?.severity,

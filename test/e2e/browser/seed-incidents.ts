@@ -16,7 +16,7 @@ function buildIncident(number: number, tenant: string): Incident {
     id: `01K${String(number).padStart(23, '0')}`,
     tenant,
     status: statuses[number % statuses.length] ?? 'open',
-    reason: cause.title,
+    reasons: [{ type: 'cause_found', cause: cause.title }],
     title: `KubePodCrashLooping ${number}`,
     source: 'alertmanager',
     webhook: 'alertmanager',

@@ -4,7 +4,7 @@ import { onTestFinished } from 'vitest';
 import { openDemoCluster } from '../../../src/adapters/demo/index.ts';
 import type { ApprovalDetails } from '../../../src/contracts/api/approvals.ts';
 import type { ListResponse } from '../../../src/contracts/api/common.ts';
-import type { Incident } from '../../../src/contracts/incidents/incident.ts';
+import type { IncidentView } from '../../../src/contracts/incidents/incident.ts';
 import { createDataPath, runCli, spawnServer } from '../../support/process/server-process.ts';
 
 export interface DemoResult {
@@ -48,7 +48,7 @@ export async function runDemo(defaultConfig: string, killAtMs: number | undefine
     if (elapsed > timeoutMs || running.child.exitCode !== null || running.child.signalCode !== null)
       throw new Error(`the demo did not finish; killed at ${killAtMs} ms; data in ${data}; ${running.output()}`);
     if (untilKill <= 0) await kill();
-    const incidents = await callApi<ListResponse<Incident>>(data, '/api/v1/incidents');
+    const incidents = await callApi<ListResponse<IncidentView>>(data, '/api/v1/incidents');
     const done =
       incidents?.items.length === 1 && incidents.items.every((incident) => finalStatuses.has(incident.status));
     if (done && (killed || killAtMs === undefined)) break;
@@ -61,7 +61,7 @@ export async function runDemo(defaultConfig: string, killAtMs: number | undefine
     await new Promise((resolve) => setTimeout(resolve, Math.min(pollIntervalMs, Math.max(0, untilKill))));
   }
   const durationMs = performance.now() - startedAt;
-  const last = await callApi<ListResponse<Incident>>(data, '/api/v1/incidents');
+  const last = await callApi<ListResponse<IncidentView>>(data, '/api/v1/incidents');
   running.child.kill('SIGTERM');
   await running.exited;
   const demo = openDemoCluster({ path: join(data, 'demo.db'), clock: { now: () => new Date().toISOString() } });

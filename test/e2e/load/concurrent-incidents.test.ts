@@ -5,7 +5,7 @@ import { openDemoCluster, scenarios } from '../../../src/adapters/demo/index.ts'
 import { systemClock } from '../../../src/adapters/shared/system-clock.ts';
 import type { ApprovalDetails } from '../../../src/contracts/api/approvals.ts';
 import type { ListResponse } from '../../../src/contracts/api/common.ts';
-import type { Incident } from '../../../src/contracts/incidents/incident.ts';
+import type { IncidentView } from '../../../src/contracts/incidents/incident.ts';
 import { connectDemoCluster } from '../../../tools/stack/demo/cluster-api.ts';
 import { type DemoDeployment, deployDemo } from '../../../tools/stack/demo/deployment.ts';
 import { toMiniStackTarget } from '../../../tools/stack/demo/ministack.ts';
@@ -20,10 +20,10 @@ const outages = Array.from({ length: 100 }, (_, index) => ({
 const clients = { concurrency: 4 };
 
 /** Waits until every incident has a status or has ended, and expects the former. */
-async function expectAll({ call }: DemoDeployment, wanted: Incident['status']): Promise<void> {
+async function expectAll({ call }: DemoDeployment, wanted: IncidentView['status']): Promise<void> {
   const startedAt = performance.now();
   const listSettled = async () => {
-    const { items } = await call<ListResponse<Incident>>('/incidents?limit=100');
+    const { items } = await call<ListResponse<IncidentView>>('/incidents?limit=100');
     return items.filter(({ status }) => [wanted, 'looks_healthy', 'escalated', 'closed'].includes(status));
   };
   await expect.poll(listSettled, { timeout: 1_800_000, interval: 5000 }).toHaveLength(outages.length);

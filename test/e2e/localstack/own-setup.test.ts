@@ -7,7 +7,7 @@ import { DynamoDB } from '@aws-sdk/client-dynamodb';
 import { expect, onTestFinished, test } from 'vitest';
 import type { ApprovalDetails } from '../../../src/contracts/api/approvals.ts';
 import type { ListResponse } from '../../../src/contracts/api/common.ts';
-import type { Incident } from '../../../src/contracts/incidents/incident.ts';
+import type { IncidentView } from '../../../src/contracts/incidents/incident.ts';
 import { createKubeClient, pollUntil, startControlPlane, stopControlPlane } from '../../../tools/k8s/kube.ts';
 import { getClientConfig } from '../../../tools/stack/deploy.ts';
 import { faults } from '../../support/cluster/faults.ts';
@@ -57,7 +57,7 @@ async function throttleTable(): Promise<void> {
 async function approvePlanFor({ call }: Demo, target: string): Promise<void> {
   let escalation: string | undefined;
   const find = async () => {
-    const { items: incidents } = await call<ListResponse<Incident>>('/incidents');
+    const { items: incidents } = await call<ListResponse<IncidentView>>('/incidents');
     const { items } = await call<ListResponse<ApprovalDetails>>('/approvals');
     escalation = incidents.find(({ status }) => status === 'escalated')?.reason;
     return items.find(({ plan }) => plan.target.name === target);

@@ -44,7 +44,10 @@ describe.skipIf(dynoxideSkipReason !== undefined)(dynoxideSkipReason ?? 'failed 
     const { handle, calls, getIncident } = await setUp(execution);
     expect(await handle(executionStatusEvent(executionArn, status))).toEqual({ escalated: true });
     expect(calls).toEqual([{ operation: 'DescribeExecution', input: { executionArn } }]);
-    expect(await getIncident()).toMatchObject({ status: 'escalated', reason: `the workflow failed: ${reason}` });
+    expect(await getIncident()).toMatchObject({
+      status: 'escalated',
+      reasons: [{ type: 'workflow_failed', error: reason }],
+    });
     expect(await handle(executionStatusEvent(executionArn, status)), 'once').toEqual({ escalated: false });
   });
 

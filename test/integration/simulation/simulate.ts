@@ -9,7 +9,7 @@ import { MendgateError } from '../../../src/contracts/common/errors.ts';
 import { addSeconds, secondsBetween, toInstant, toMillis } from '../../../src/contracts/common/time.ts';
 import type { DefaultConfig } from '../../../src/contracts/config/settings.ts';
 import type { AuditEntry } from '../../../src/contracts/incidents/audit-log.ts';
-import type { Incident } from '../../../src/contracts/incidents/incident.ts';
+import type { IncidentView } from '../../../src/contracts/incidents/incident.ts';
 import { isSettled } from '../../../src/contracts/incidents/lifecycle.ts';
 import { isHealthyAgain } from '../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName, requireProposal } from '../../../src/core/approvals/requests.ts';
@@ -28,6 +28,7 @@ import type { ApiRequest, ApiResponse } from '../../../src/core/routes/handler.t
 import { routeGroups } from '../../../src/core/routes/registry.ts';
 import { defaultTenant, getDefaultWebhooks, upsertWebhook } from '../../../src/runtime/local/bootstrap.ts';
 import { composeServer, type ServerComponents } from '../../../src/runtime/local/compose.ts';
+import { toIncidentView } from '../../../src/views/incidents/status-reason.ts';
 import { createSeededRandom } from '../../support/random.ts';
 import { createIntermittentFault } from '../../support/server/intermittent.ts';
 import { listPendingApprovals, type PendingRequest } from '../../support/server/pending-approvals.ts';
@@ -521,12 +522,12 @@ function buildResolvedAlert(alertBody: Uint8Array, now: string): Uint8Array {
   const alerts = payload.alerts.map((alert) => ({ ...alert, status: 'resolved', endsAt: now }));
   return new TextEncoder().encode(JSON.stringify({ ...payload, status: 'resolved', alerts }));
 }
-const isEnded = (incident: Incident): boolean => isSettled(incident.status);
+const isEnded = (incident: IncidentView): boolean => isSettled(incident.status);
 
-async function getOnlyIncident(store: Store, violations: Set<string>): Promise<Incident | undefined> {
+async function getOnlyIncident(store: Store, violations: Set<string>): Promise<IncidentView | undefined> {
   const { items } = await store.queryIndex({ list: indexes.incidents(defaultTenant) });
   if (items.length > 1) violations.add(`one alert opened ${items.length} incidents`);
-  return items[0] && parseItem(schemas.incident, items[0]).value;
+  return items[0] && toIncidentView(parseItem(schemas.incident, items[0]).value);
 }
 
 const loadAuditLog = async (store: Store, incident: string): Promise<AuditEntry[]> =>
@@ -535,7 +536,7 @@ const loadAuditLog = async (store: Store, incident: string): Promise<AuditEntry[
   );
 
 /** Whether the outbox is empty, the workflows have ended and only the sweep is due. */
-async function isIdle(server: ServerComponents, store: Store, incident: Incident): Promise<boolean> {
+async function isIdle(server: ServerComponents, store: Store, incident: IncidentView): Promise<boolean> {
   const rows = await loadItems(store, schemas.outbox, incidentPartition(defaultTenant, incident.id), prefixes.outbox);
   // A canceled plan's workflow is still waiting for its start time.
   for (const id of incident.remediations)
@@ -665,7 +666,7 @@ async function checkEmails(parts: {
 function getExpectedResult(
   config: SimulationOptions,
   log: readonly AuditEntry[],
-): { writes: string[]; status: Incident['status'] } {
+): { writes: string[]; status: IncidentView['status'] } {
   // Recovery was not verified, so the incident is only closed.
   if (config.fixedExternally) return { writes: [], status: 'closed' };
   if (config.decision === 'rejected' || config.decision === 'none') return { writes: [], status: 'escalated' };

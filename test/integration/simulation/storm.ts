@@ -7,7 +7,7 @@ import { createSqliteExecutionStore } from '../../../src/adapters/store/sqlite/e
 import { createSqliteStore } from '../../../src/adapters/store/sqlite/store.ts';
 import type { Execution } from '../../../src/asl/index.ts';
 import { clusterIdentities } from '../../../src/contracts/deployment/clusters.ts';
-import type { Incident } from '../../../src/contracts/incidents/incident.ts';
+import type { IncidentView } from '../../../src/contracts/incidents/incident.ts';
 import { withRedactionKey } from '../../../src/core/platform/common/evidence-redactor.ts';
 import type { Ports } from '../../../src/core/platform/ports/ports.ts';
 import { indexes } from '../../../src/core/platform/store/keys.ts';
@@ -15,6 +15,7 @@ import { iterateList } from '../../../src/core/platform/store/read.ts';
 import { schemas } from '../../../src/core/platform/store/schemas.ts';
 import { recordChanges } from '../../../src/core/steps/record-changes.ts';
 import { recordStoredState } from '../../../src/runtime/telemetry/store.ts';
+import { toIncidentView } from '../../../src/views/incidents/status-reason.ts';
 import investigation from '../../../statemachines/investigation.asl.json' with { type: 'json' };
 import remediation from '../../../statemachines/remediation.asl.json' with { type: 'json' };
 import { buildAlertmanagerPayload } from '../../support/server/http.ts';
@@ -85,7 +86,7 @@ export async function simulateStorm(storm: Storm) {
     if (second % 60 === 30) {
       await runSchedules(server.ports, [...clusters.keys()], meter);
       const emailed = findEmailed();
-      const isChosen = ({ id, namespace = '' }: Incident) =>
+      const isChosen = ({ id, namespace = '' }: IncidentView) =>
         emailed.has(id) && Number(namespace.replace('team-', '')) % storm.approveEvery === 0;
       const chosen = new Set((await listIncidents(store)).filter(isChosen).map(({ id }) => id));
       undecided = (await listPendingApprovals(store, tenant)).filter(({ incident }) => chosen.has(incident));
@@ -112,10 +113,10 @@ export function getExpectedTotals({ incidentsPerMinute, minutes, alertsPerIncide
   return { incidents, alerts, emailed: incidents, waiting, approved, applied: approved, escalations: [] };
 }
 
-export async function listIncidents(store: Ports['store']): Promise<Incident[]> {
-  const incidents: Incident[] = [];
+export async function listIncidents(store: Ports['store']): Promise<IncidentView[]> {
+  const incidents: IncidentView[] = [];
   for await (const { value } of iterateList(store, schemas.incident, { list: indexes.incidents(tenant) }))
-    incidents.push(value);
+    incidents.push(toIncidentView(value));
   return incidents;
 }
 

@@ -94,7 +94,7 @@ const buildNightlyIncident = (id: string, openedAt: Instant): Incident => ({
   id,
   tenant: 'default',
   status: 'recovered',
-  reason: 'the requests succeed again',
+  reasons: [{ type: 'plan_ended', remediation: 'fix', result: 'the requests succeed again' }],
   title: 'cart cannot pull its image',
   source: 'alertmanager',
   webhook: 'alertmanager',

@@ -94,7 +94,7 @@ export async function seedApprovalRequest(store: Store, serial: number): Promise
     id: incident,
     tenant,
     status: 'waiting',
-    reason: 'waiting',
+    reasons: [],
     title: 'test incident',
     source: 'alertmanager',
     webhook: 'h',

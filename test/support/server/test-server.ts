@@ -15,7 +15,7 @@ import type { Role } from '../../../src/contracts/auth/user.ts';
 import { addSeconds } from '../../../src/contracts/common/time.ts';
 import type { DefaultConfig } from '../../../src/contracts/config/settings.ts';
 import type { AuditEntry } from '../../../src/contracts/incidents/audit-log.ts';
-import type { Incident } from '../../../src/contracts/incidents/incident.ts';
+import { type IncidentView } from '../../../src/contracts/incidents/incident.ts';
 import { isSettled } from '../../../src/contracts/incidents/lifecycle.ts';
 import type { EmailMessage, EmailSender } from '../../../src/core/platform/ports/notifications.ts';
 import type { Ports } from '../../../src/core/platform/ports/ports.ts';
@@ -27,6 +27,7 @@ import { createLocalClusters, describeClusters } from '../../../src/runtime/loca
 import { composeServer, type ServerComponents, type ServerDependencies } from '../../../src/runtime/local/compose.ts';
 import type { ServerTelemetry } from '../../../src/runtime/local/telemetry/prometheus.ts';
 import type { Worker } from '../../../src/runtime/local/worker.ts';
+import { toIncidentView } from '../../../src/views/incidents/status-reason.ts';
 import { auditSigner, signer } from '../signers.ts';
 import { listPendingApprovals, type PendingRequest } from './pending-approvals.ts';
 import { shortLogs } from './short-logs.ts';
@@ -76,8 +77,8 @@ export interface TestServer {
   rowCounts(): Record<string, number>;
   /** The Alertmanager payload of the demo scenario. */
   alertPayload(): unknown;
-  incidents(): Promise<Incident[]>;
-  incident(): Promise<Incident>;
+  incidents(): Promise<IncidentView[]>;
+  incident(): Promise<IncidentView>;
   log(incident: string): Promise<AuditEntry[]>;
   approvalRequest(): Promise<PendingRequest>;
   appliedCount(): number;
@@ -201,9 +202,9 @@ export async function createTestServer(options: TestServerOptions = {}): Promise
     }
     throw new Error(`the worker never became idle; recent errors: ${errors.slice(-3).join(' | ')}`);
   };
-  const incidents = async (): Promise<Incident[]> =>
-    (await ports.store.queryIndex({ list: indexes.incidents(tenant), limit: 200 })).items.map(
-      (item) => parseItem(schemas.incident, item).value,
+  const incidents = async (): Promise<IncidentView[]> =>
+    (await ports.store.queryIndex({ list: indexes.incidents(tenant), limit: 200 })).items.map((item) =>
+      toIncidentView(parseItem(schemas.incident, item).value),
     );
   const expectOne = <T>(found: readonly T[], description: string): T => {
     const [first] = found;
@@ -263,7 +264,7 @@ export async function createTestServer(options: TestServerOptions = {}): Promise
 }
 
 /** A probe for `until` that returns the incident once it has ended. */
-export const findEndedIncident = async (server: TestServer): Promise<Incident | undefined> => {
+export const findEndedIncident = async (server: TestServer): Promise<IncidentView | undefined> => {
   const [incident] = await server.incidents();
   return incident && isSettled(incident.status) ? incident : undefined;
 };

@@ -95,7 +95,7 @@ export function buildIncident(world: World): { incident: Incident; proposal: Pro
       ...subject,
       id: 'incident',
       status: 'running',
-      reason: '',
+      reasons: [],
       webhook: 'default',
       openedAt,
       updatedAt: openedAt,

@@ -36,10 +36,9 @@ export function describeRollbackResult(
   const details = canQuote && verdict !== 'pending' ? ` ${message}` : '';
   if (verdict !== 'still_failing' && verdict !== 'worse')
     return `Whether that restored the service is not known.${details}`;
-  const worse = verdict === 'worse' ? 'That made things worse. ' : '';
   if ((fix !== undefined && haveSymptomsEnded(fix)) || wasWorking(indicators))
-    return `${worse}The service is failing again without the fix.`;
-  if (verdict === 'worse') return `That made things worse.${details}`;
+    return `${verdict === 'worse' ? 'That made things worse. ' : ''}The service is failing again without the fix.`;
+  if (verdict === 'worse') return 'That made things worse.';
   const hadFault = fix?.indicators.some(
     ({ relation, measurements }) => relation === 'affected' && selectBefore(measurements).some(isBad),
   );

@@ -31,8 +31,10 @@ const listPlans = ({ remediations, proposals }: IncidentRecords): CurrentPlan[] 
 export const listCurrentPlans = (records: IncidentRecords): CurrentPlan[] =>
   listPlans(records).filter(({ remediation }) => records.incident.remediations.includes(remediation.id));
 
-/** Whether the incident's `reason` says more than its plans do, as when there was no plan or a user closed it. */
+/** Whether the incident's reasons say more than its plans do, as when there was no plan or a user closed it. */
 export const hasOwnReason = (records: IncidentRecords): boolean =>
   !listCurrentPlans(records).some(
-    ({ remediation }) => remediation.outcome !== 'withdrawn' && records.incident.reason.includes(remediation.reason),
+    ({ remediation }) =>
+      remediation.outcome !== 'withdrawn' &&
+      records.incident.reasons.some((reason) => reason.type === 'plan_ended' && reason.remediation === remediation.id),
   );

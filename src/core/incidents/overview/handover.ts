@@ -2,6 +2,7 @@ import { findResourceType } from '../../../contracts/aws/resource-types/registry
 import type { ChangeReport } from '../../../contracts/changes/report.ts';
 import { isApplicationResource, isAwsResource, type Resource } from '../../../contracts/common/resource.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
+import { hasFiringAlerts } from '../../../contracts/incidents/incident.ts';
 import type { IncidentOverview } from '../../../contracts/incidents/overview.ts';
 import { AnyKind } from '../../../contracts/kubernetes/core.ts';
 import { awaitsOtherFault, isFailedCommand } from '../../../contracts/remediation/remediation.ts';
@@ -13,7 +14,6 @@ import { describeGap, isUnexplained, parseUnexplainedGap } from '../../../views/
 import { controlLabels } from '../../../views/incidents/control.ts';
 import { findMatchingPage } from '../../../views/incidents/matching-page.ts';
 import { isTestIncident } from '../../../views/setup/test-alert.ts';
-import { hasFiringAlerts } from '../../alerts/incoming.ts';
 import { isRejected, listControls, listRequestableCalls } from '../controls/list.ts';
 import { isFailedUndo } from '../status.ts';
 import { listUselessFixes } from '../useless-fixes.ts';

@@ -12,6 +12,7 @@ import { formatResource, nameResource } from '../../../views/common/resource.ts'
 import { isUnexplained, parseUnexplainedGap } from '../../../views/diagnosis/gaps.ts';
 import { findMatchingPage } from '../../../views/incidents/matching-page.ts';
 import { formatFindingTitle, formatIncidentTitle } from '../../../views/incidents/overview.ts';
+import { describeReasons } from '../../../views/incidents/status-reason.ts';
 import { getSenderDescription } from '../../alerts/clusters.ts';
 import { describeAttempts, describeCarriedRejections } from './attempts.ts';
 import { excerpt, getCauseContext, listsChangesOnly } from './cause.ts';
@@ -35,10 +36,13 @@ export function buildOverview(facts: OverviewFacts): IncidentOverview {
   const { headline, seen, decisive, ...explained } = explainIncident(facts);
   const cause = incident.erasedAt ? explainWith('The diagnosis was erased.') : explained.cause;
   // Instructions belong to the next step, and not also to what was done.
-  const isNextStep = incident.diagnosis?.findings[0]?.actions.some(
-    ({ refusal }) => refusal && incident.reason.endsWith(refusal) && text.toLowerCase().includes(refusal.toLowerCase()),
+  const refusals = incident.reasons.flatMap((reason) =>
+    reason.type === 'plans_refused' ? reason.refusals.map(({ refusal }) => refusal) : [],
   );
-  const ending = isOver && hasOwnReason(facts) && !isNextStep ? toSentence(incident.reason) : undefined;
+  const isNextStep = incident.diagnosis?.findings[0]?.actions.some(
+    ({ refusal }) => refusal && refusals.includes(refusal) && text.toLowerCase().includes(refusal.toLowerCase()),
+  );
+  const ending = isOver && hasOwnReason(facts) && !isNextStep ? toSentence(describeReasons(incident)) : undefined;
   // Without a cause, the reason for an escalation says why none is known.
   const isEndingCause = isEscalated && cause === undefined;
   const unknown = isOver || isHealthyAgain(incident.status) ? 'No cause was found.' : 'The cause is not known yet.';
@@ -180,7 +184,10 @@ function quoteAlert(alert: Alert, hasMeasured: boolean): string {
 /** Leads with the best observation. `ending` is a sentence that says why the incident was escalated. */
 function describeUnknownCause({ incident }: OverviewFacts, headline: string | undefined, ending: string) {
   const gap = incident.diagnosis?.evidenceGaps.find(isUnexplained);
-  if (gap === undefined || !incident.reason.includes(gap.reason))
+  if (
+    gap === undefined ||
+    !incident.reasons.some((reason) => reason.type === 'evidence_gap' && reason.kind === 'unexplained')
+  )
     return explainWith(headline ? `${headline} ${ending}` : ending);
   const { object, symptoms } = parseUnexplainedGap(gap);
   // The only symptom of an AWS resource is its alert, which does not show that the resource is unhealthy.

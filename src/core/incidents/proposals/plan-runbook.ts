@@ -46,11 +46,16 @@ export function planRunbook(
     ];
     if (proposal) {
       const { plan, remediation } = proposal;
-      const writes = update({ runbook: getRunbookRef(plan), reason: plan.rootCause, remediations: [remediation] });
+      const writes = update({
+        runbook: getRunbookRef(plan),
+        reasons: [{ type: 'cause_found', cause: plan.rootCause }],
+        remediations: [remediation],
+      });
       const opened = openRemediation(fromStep(step, now), { type: 'runbook' }, proposal);
       return { output: true, ...combine({ writes, log }, opened) };
     }
     if (refusals.length === 0) return { output: false };
-    return { output: false, writes: update({ reason: [stored.value.reason, ...refusals].join('; ') }), log };
+    const skipped = refusals.map((refusal) => ({ type: 'runbook_skipped' as const, refusal }));
+    return { output: false, writes: update({ reasons: [...stored.value.reasons, ...skipped] }), log };
   });
 }

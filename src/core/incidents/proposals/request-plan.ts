@@ -106,9 +106,9 @@ function assertNoObstacle(records: ControlRecords): void {
 
 /** Returns how an incident had ended before any undo reopened it. */
 function getEnding(incident: Incident, pendingUndo: Remediation | undefined): UndoSource['previous'] {
-  const { status, reason, remediations, closedAt, closedAs } = incident;
+  const { status, reasons, remediations, closedAt, closedAs } = incident;
   if (isHealthyAgain(status) || status === 'escalated' || status === 'closed')
-    return { status, reason, remediations, closedAt, closedAs };
+    return { status, reasons, remediations, closedAt, closedAs };
   return pendingUndo?.source.type === 'undo' ? pendingUndo.source.previous : undefined;
 }
 

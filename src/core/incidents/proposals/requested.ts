@@ -45,7 +45,7 @@ export async function buildRequestedStart(
   const incident: Incident = {
     ...stored.value,
     status: isAlreadyMade ? 'running' : 'open',
-    reason,
+    reasons: [{ type: 'requested', request: reason }],
     investigation: { number: (investigation?.number ?? 1) + 1, execution, startedAt },
     review: undefined,
     remediations: [remediation],

@@ -1,8 +1,12 @@
 import { type Instant, secondsBetween, toInstant, toMillis } from '../../../contracts/common/time.ts';
-import { type AlertRecord, getAlertState, type Incident } from '../../../contracts/incidents/incident.ts';
+import {
+  type AlertRecord,
+  getAlertState,
+  hasFiringAlerts,
+  type Incident,
+} from '../../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
 import type { Answer, Rediagnosis } from '../../../contracts/incidents/rediagnosis.ts';
-import { hasFiringAlerts } from '../../alerts/incoming.ts';
 import { findLatestChange } from '../../evidence/history/list-changes.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Store, Write } from '../../platform/ports/storage.ts';

@@ -97,7 +97,7 @@ async function buildStart(
   const reason = `${by} fixed it another way`;
   const start = { remediation, execution: remediation, by, reason, input: { isReported: true }, isAlreadyMade: true };
   const previous =
-    status === 'closed' ? { status, reason: incident.reason, remediations, closedAt, closedAs } : undefined;
+    status === 'closed' ? { status, reasons: incident.reasons, remediations, closedAt, closedAs } : undefined;
   return combine(
     { log: claim ? [buildEntry(origin, 'fix_reported', proposal.id, { message: claim.note })] : [] },
     await buildRequestedStart(store, stored, start, origin),

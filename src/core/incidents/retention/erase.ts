@@ -74,7 +74,7 @@ const toErased = (
   mergedInto,
   status: 'closed',
   title: 'Erased incident',
-  reason: `its content was erased by ${actor.id}`,
+  reasons: [{ type: 'erased', by: actor.id }],
   updatedAt: at,
   erasedAt: at,
   alerts: 0,

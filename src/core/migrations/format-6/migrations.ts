@@ -3,6 +3,7 @@ import { migrateConversations } from './conversation.ts';
 import { migrateFlapping } from './flapping.ts';
 import { migratePolicy } from './policy.ts';
 import { migratePrices } from './prices.ts';
+import { migrateStatusReasons } from './status-reasons.ts';
 import { migrateUserSteps } from './user-steps.ts';
 import { migrateVerifications } from './verification.ts';
 import { migrateWorkflows } from './workflows.ts';
@@ -16,4 +17,5 @@ export const fromFormat6: readonly Migration[] = [
   migratePrices,
   migrateConversations,
   migrateWorkflows,
+  migrateStatusReasons,
 ];

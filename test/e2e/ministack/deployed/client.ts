@@ -4,7 +4,7 @@ import { createDynamoStore } from '../../../../src/adapters/store/dynamodb/store
 import type { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import type { ListResponse } from '../../../../src/contracts/api/common.ts';
 import type { Role } from '../../../../src/contracts/auth/user.ts';
-import type { Incident } from '../../../../src/contracts/incidents/incident.ts';
+import type { IncidentView } from '../../../../src/contracts/incidents/incident.ts';
 import { createKubeClient, pollUntil } from '../../../../tools/k8s/kube.ts';
 import { account, region } from '../../../../tools/stack/up.ts';
 import type { DeploymentInfo } from './deploy.ts';
@@ -111,8 +111,8 @@ export function createDeploymentClient({ endpoint, outputs, issuer, controlPlane
       const [, page = '', text = ''] = /(https:\/\/\S+)#(\S+)/.exec(email.BodyText) ?? [];
       return { email, link: { page, text } };
     },
-    async findIncident(namespace: string, token: string): Promise<Incident | undefined> {
-      const { items } = await get<ListResponse<Incident>>('/api/v1/incidents?limit=100', token);
+    async findIncident(namespace: string, token: string): Promise<IncidentView | undefined> {
+      const { items } = await get<ListResponse<IncidentView>>('/api/v1/incidents?limit=100', token);
       return items.find((item) => item.namespace === namespace);
     },
     async waitForApprovalRequest(namespace: string, token: string): Promise<ApprovalDetails> {
@@ -128,7 +128,7 @@ export function createDeploymentClient({ endpoint, outputs, issuer, controlPlane
         throw new Error(`${error instanceof Error ? error.message : error}: ${incident}`);
       });
     },
-    async waitForIncidentEnd(namespace: string, token: string, within = 90_000): Promise<Incident> {
+    async waitForIncidentEnd(namespace: string, token: string, within = 90_000): Promise<IncidentView> {
       return pollUntil(
         `the incident in ${namespace} to end`,
         async () => {

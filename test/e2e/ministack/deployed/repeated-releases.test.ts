@@ -9,7 +9,7 @@ import type { ListResponse } from '../../../../src/contracts/api/common.ts';
 import type { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { awsKinds } from '../../../../src/contracts/aws/resources.ts';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
-import type { Incident } from '../../../../src/contracts/incidents/incident.ts';
+import type { IncidentView } from '../../../../src/contracts/incidents/incident.ts';
 import { isSettled } from '../../../../src/contracts/incidents/lifecycle.ts';
 import { getAwsHistory } from '../../../../src/core/evidence/history/list-changes.ts';
 import { keys } from '../../../../src/core/platform/store/keys.ts';
@@ -60,7 +60,7 @@ async function waitForIncident(token: string, since: string, awaited: 'plan' | '
   return pollUntil(
     `the ${awaited}`,
     async () => {
-      const { items } = await get<ListResponse<Incident>>('/api/v1/incidents?limit=100', token);
+      const { items } = await get<ListResponse<IncidentView>>('/api/v1/incidents?limit=100', token);
       const incident = items.find(({ title }) => title === alarmName);
       if (incident === undefined) return undefined;
       const requests = await get<ListResponse<ApprovalDetails>>('/api/v1/approvals', token);

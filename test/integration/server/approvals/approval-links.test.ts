@@ -117,7 +117,7 @@ describe('opening a link', () => {
     );
     const response = { by: 'bob', message: text, at: server.now() };
     const written = await store.write([
-      updateItem(schemas.incident, incident, { ...incident.value, title: text, reason: text }),
+      updateItem(schemas.incident, incident, { ...incident.value, title: text, reasons: [{ type: 'recorded', text }] }),
       updateItem(schemas.remediation, remediation, { ...remediation.value, reason: text }),
       updateItem(schemas.approvalRequest, storedRequest, { ...storedRequest.value, question: text, response }),
     ]);

@@ -99,11 +99,7 @@ describe('during verification', () => {
     expect(await server.details()).toMatchObject({
       remediations: [{ outcome: 'rolled_back' }],
       overview: {
-        done: [
-          expect.stringMatching(
-            /chosen by bob: too costly\. It was rolled back\. That did not restore the service, which already failed before the fix\./,
-          ),
-        ],
+        done: [expect.stringMatching(/chosen by bob: too costly\. It was rolled back\. That made things worse\./)],
         next: {
           text: expect.stringContaining('The fix is no longer in effect.'),
           commands: expect.arrayContaining([`mendgate incidents investigate ${server.id}`]),

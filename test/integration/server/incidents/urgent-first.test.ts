@@ -19,7 +19,7 @@ async function setUp() {
     }
     return ids;
   };
-  return { server, get, listIds };
+  return { server, listIds };
 }
 
 test('incidents that wait for a user come first, by severity and age, however they are paged', async () => {
@@ -27,7 +27,7 @@ test('incidents that wait for a user come first, by severity and age, however th
   const { store } = server.ports;
   const { incident: original } = await server.openApprovalRequest();
   const command = (body: object) => server.send('POST', `/api/v1/incidents/${original}/commands`, { as: 'ada', body });
-  const template = (await get(`incidents/${original}`)).incident as Incident;
+  const { reason: _, ...template } = await server.incident();
   const add = (id: string, status: Incident['status'], severity: Severity, marker?: 'active' | 'escalated') =>
     store.write([
       createItem(schemas.incident, keys.incident(tenant, id), {

@@ -8,7 +8,7 @@ const incident: Incident = {
   id: 'i',
   tenant: 'acme',
   status: 'waiting',
-  reason: 'waiting for approval',
+  reasons: [],
   title: 'a',
   source: 'alertmanager',
   webhook: 'h',

@@ -28,7 +28,15 @@ function summarize({ incident, remediation, proposal, request, operation, facts 
   };
   const approval = { id: 'a', code: 'bcdfg', proposal: 'p', kind: 'plan_approval', status: 'approved' };
   return buildOverview({
-    incident: { id: 'I', title: 'Down', status: 'waiting', reason: 'r', alerts: 1, remediations: ['r'], ...incident },
+    incident: {
+      id: 'I',
+      title: 'Down',
+      status: 'waiting',
+      reasons: [{ type: 'plan_ended', remediation: 'r', result: 'r' }],
+      alerts: 1,
+      remediations: ['r'],
+      ...incident,
+    },
     remediations: [
       { id: 'r', proposal: 'p', source: {}, status: 'waiting', outcome: 'pending', reason: 'r', ...remediation },
     ],
@@ -434,7 +442,13 @@ test.for<[string, Parts, object]>([
   [
     'symptoms for a channel, after a second investigation',
     escalated(
-      { reason: `after another investigation: ${gap.reason}`, diagnosis: { findings: [], evidenceGaps: [gap] } },
+      {
+        reasons: [
+          { type: 'follow_up' },
+          { type: 'evidence_gap', kind: 'unexplained', source: gap.source, problem: gap.reason },
+        ],
+        diagnosis: { findings: [], evidenceGaps: [gap] },
+      },
       { canQuote: false },
     ),
     { why: 'Pod cart is unhealthy, and no cause was found.' },
@@ -558,8 +572,12 @@ describe('what was seen', () => {
 
   test('is the headline of an incident without a cause, unless it was there before the failure', () => {
     const explain = (item: Observation) =>
-      summarize(escalated({ diagnosis: { findings: [], observations: [item], evidenceGaps: [] }, reason: 'no cause' }))
-        .why;
+      summarize(
+        escalated({
+          diagnosis: { findings: [], observations: [item], evidenceGaps: [] },
+          reasons: [{ type: 'recorded', text: 'no cause' }],
+        }),
+      ).why;
     expect(explain(error('private'))).toBe(`cart: private ${since}. No cause.`);
     expect(explain(error('private', { isOngoing: false }))).toContain('No new error was seen after 12:00 UTC.');
     expect(explain(error('private', { age: 'usual' }))).toBe('No cause.');
@@ -598,7 +616,9 @@ test('the reason that a change cannot be undone exactly is the next step', () =>
     { id: 'change.revert', message: `Revert it; however, ${refusal}`, refusal, source: 'history' },
   ];
   const diagnosis = { evidenceGaps: [], findings: [{ ...lambdaFinding, actions }] };
-  expect(summarize(escalated({ reason: `no plan: ${refusal}`, diagnosis }))).toMatchObject({
+  expect(
+    summarize(escalated({ reasons: [{ type: 'plans_refused', refusals: [{ refusal }] }], diagnosis })),
+  ).toMatchObject({
     done: [],
     next: { text: `Ask the author. ${refusal}.` },
   });

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Remediation, RemediationOutcome } from '../../../../src/contracts/remediation/remediation.ts';
 import { deriveActiveStatus, deriveFinalStatus } from '../../../../src/core/incidents/status.ts';
+import { describeReasons } from '../../../../src/views/incidents/status-reason.ts';
 
 const remediation = (outcome: RemediationOutcome, status: Remediation['status'] = 'ended'): Remediation => ({
   id: `${outcome} ${status}`,
@@ -61,9 +62,9 @@ describe('deriveFinalStatus', () => {
   });
 
   test('deduplicates reasons', () => {
-    expect(
-      deriveFinalStatus([remediation('failed'), remediation('failed'), remediation('recovered')], true)?.reason,
-    ).toBe('because failed; because recovered');
+    const remediations = [remediation('failed'), remediation('failed'), remediation('recovered')];
+    const reasons = deriveFinalStatus(remediations, true)?.reasons ?? [];
+    expect(describeReasons({ reasons, source: 'manual', alerts: 1 })).toBe('because failed; because recovered');
   });
 });
 

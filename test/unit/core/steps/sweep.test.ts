@@ -11,6 +11,7 @@ import { requireItem } from '../../../../src/core/platform/store/read.ts';
 import { createItem, schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { handleFailedExecution } from '../../../../src/core/steps/handle-failed-execution.ts';
 import { sweep } from '../../../../src/core/steps/sweep.ts';
+import { toIncidentView } from '../../../../src/views/incidents/status-reason.ts';
 import { createTestServer, type TestServer, tenant } from '../../../support/server/test-server.ts';
 
 type Status = Awaited<ReturnType<Workflows['status']>>;
@@ -70,7 +71,7 @@ async function setup(scenario: Scenario) {
     id: incident,
     tenant,
     status: scenario.ended ? 'closed' : 'open',
-    reason: 'being investigated',
+    reasons: [{ type: 'investigating' }],
     title: 'Test incident',
     source: 'alertmanager',
     webhook: 'alertmanager',
@@ -127,7 +128,9 @@ const buildCallbackRow = (incident: string, id: string, at: string) =>
     approvalRequest: 'h',
   });
 const getIncident = async (server: TestServer, incident: string) =>
-  (await requireItem(server.ports.store, schemas.incident, keys.incident(tenant, incident), 'incident')).value;
+  toIncidentView(
+    (await requireItem(server.ports.store, schemas.incident, keys.incident(tenant, incident), 'incident')).value,
+  );
 const listActiveIncidents = async (server: TestServer) =>
   (await server.ports.store.queryIndex({ list: indexes.active(tenant) })).items.map((item) => item.body.incident);
 
@@ -275,7 +278,7 @@ describe('sweep with many incidents', () => {
     };
     return [
       createItem(schemas.incident, keys.incident(tenant, incident), {
-        ...{ id: incident, tenant, status: 'waiting', reason: 'waiting for approval', title: 'Test incident' },
+        ...{ id: incident, tenant, status: 'waiting', reasons: [], title: 'Test incident' },
         ...{ source: 'alertmanager', webhook: 'alertmanager', openedAt: at, updatedAt: at },
         ...{ alerts: 1, dirty: false, remediations: [] },
       }),

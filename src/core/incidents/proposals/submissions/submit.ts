@@ -47,7 +47,7 @@ export async function submitProposals(
     tenant,
     project,
     title: '',
-    reason: `submitted by ${describeSubmitter(toSubmitter(caller))}`,
+    reasons: [{ type: 'requested', request: `submitted by ${describeSubmitter(toSubmitter(caller))}` }],
     status: 'open',
     source: 'manual',
     webhook: 'api',
