@@ -4,6 +4,7 @@ import { Kind } from '../../../../contracts/kubernetes/core.ts';
 import type { Span } from '../../../../text/spans.ts';
 import { findMatches, isCommonErrorWord } from '../../../../text/text.ts';
 import { classifyName, isPasswordLike, isPlain, isSecretValue, type NameClass, nameKeywords } from './names.ts';
+import { isSentenceWord } from './words.ts';
 
 const maxPlainLength = 200;
 const keywordPattern = new RegExp(String.raw`(?:${nameKeywords})[\w.-]*`, 'gi');
@@ -15,6 +16,10 @@ const separatorPattern = new RegExp(
     String.raw`(?<pair>${quote}?[,:]?\s{0,80}${quote}?value${quote}? ?[:=] ?)`,
     String.raw`(?<element>(?:</(?:name|key)>\s{0,80}<(?:value|string)|"|(?: [\w:]{1,40}="[^"]{0,200}"){0,4})>\s{0,80}(?:<!\[CDATA\[)?)`,
     String.raw`(?<block>:(?: [|>][+-]?)? ?\r?\n)`,
+    // A declaration in Terraform, whose value is one of its attributes
+    String.raw`(?<declaration>" \{(?:[^{}]|\{[^{}]{0,400}\}){0,600}?\b(?:default|value) {0,40}= ?(?=["[]))`,
+    // A comparison with a regular expression, up to its first alternative
+    String.raw`(?<comparison>\}?"? (?:[=!]?~\*?|matches) ["'/]?\^?\((?:\?:)?)`,
     String.raw`(?<assignment>${quote}?[\]*]{0,2}(?:=(?![> ])|%3D|[ \t]{0,40}(?:=>|:=|->|=|:(?!:|//))(?:\*{1,2} )?[ \t]{0,40}))`,
     String.raw`(?<list>${quote},\s{0,80}(?=${quote})|\((?=${quote})|${quote}?\n {0,40}- )`,
     String.raw`(?<prose>(?: (?:for|of|on|to)(?: \S{1,40}){1,4}?)?(?: (?:is|was|to|now|set|reset|changed|rotated)){1,3}:? | for(?: \S{1,40}){1,3}?: | {1,40}\| {1,40})`,
@@ -80,10 +85,19 @@ interface Name {
   end: number;
 }
 
+/** Adds the words after an unquoted value, if they fill the rest of their field and do not read like a sentence. */
+function extendToPassphrase(text: string, [start, end]: Span): Span {
+  const rest = matchAt(/(?: [\p{L}\d!]{1,30}){1,24}?(?=$|[,;)}\]"']| [\w.-]{1,40}[=:]| \()/muy, text, end)?.[0] ?? '';
+  const words = rest.split(' ').slice(1);
+  const startsWithWord = /^[\p{L}\d]+$/u.test(text.slice(start, end));
+  const isSentence = words.some((word) => isCommonErrorWord(word)) || words.every(isSentenceWord);
+  return [start, startsWithWord && !isSentence ? end + rest.length : end];
+}
+
 function findValues(text: string, name: Name): Span[] {
   const separator = matchAt(separatorPattern, text, name.end);
   if (separator === null) return [];
-  const { pair, element, block, assignment, list, space } = separator.groups ?? {};
+  const { pair, element, block, declaration, comparison, assignment, list, space } = separator.groups ?? {};
   const next = name.end + separator[0].length;
   const start = name.text.startsWith('-') ? next : spanAt(authScheme, text, next)[1];
   const keep = (spans: Iterable<Span>) =>
@@ -92,7 +106,10 @@ function findValues(text: string, name: Name): Span[] {
   if (element && matchAt(/[\w .-]{1,80}<\/key>\s{0,80}<(?:string|value)>/y, text, start)) return [];
   if (element) return keep([spanAt(elementValue, text, start)]);
   if (block) return keep(findInBlock(text, start, name.prefix.length, /[|>]/.test(block)));
-  if (assignment && matchAt(/\[\s{0,80}\\?["']/y, text, start)) return keep(findInArray(text, start + 1));
+  if (comparison) return name.class === 'secret' ? [spanAt(/[^\n)]{1,4096}/y, text, start)] : [];
+  if (declaration && !/\b(?:variable|output) "$/.test(name.prefix)) return [];
+  if ((assignment || declaration) && matchAt(/\[\s{0,80}\\?["']/y, text, start))
+    return keep(findInArray(text, start + 1));
   // An opening bracket starts a structure whose fields have their own names.
   if (matchAt(/[[{](?:[\s"'\\[\]{}]|\w+: |$)/y, text, start)) return [];
 
@@ -103,6 +120,7 @@ function findValues(text: string, name: Name): Span[] {
   const span: Span = quoted ?? [start, bare[1] - (/[,;)}\]]{1,4}$/.exec(text.slice(...bare))?.[0].length ?? 0)];
   const value = text.slice(...span);
   if (quoted === undefined && isCommonErrorWord(value)) return [];
+  if (declaration) return keep([span]);
   const startsLine = /^\s*$/.test(name.prefix);
   if (assignment || pair) {
     // host:port, image:tag and ARNs
@@ -126,8 +144,11 @@ function findValues(text: string, name: Name): Span[] {
       name.class === 'secret' &&
       text[span[1]] === ' ' &&
       (assignment !== '=' || name.text.includes('.'));
-    return keep([span]).map((found) => (mayHaveSpaces ? spanAt(restOfLine, text, start) : found));
+    if (mayHaveSpaces) return keep([span]).map(() => spanAt(restOfLine, text, start));
+    return keep([span]).map((found) => (quoted || name.class !== 'secret' ? found : extendToPassphrase(text, found)));
   }
+  if (space && /^\s*(?:ENV|setenv|SetEnv) +$/.test(name.prefix))
+    return keep([quoted ?? spanAt(restOfLine, text, start)]);
   if (name.text.startsWith('-')) return value.startsWith('-') ? [] : keep([span]);
   if (list) return /\( ?["']$/.test(name.prefix) || list === '(' ? keep([span]) : [];
   // Without an operator, this is a directive (requirepass X), SQL (PASSWORD 'X') or a sentence.
@@ -187,7 +208,9 @@ export function* findAssignedSecrets(text: string): Generator<Span> {
       continue;
     // "API key" is one name.
     const nameClass = classifyName(/^key$/i.test(name) ? `${/\w+ $/.exec(prefix)?.[0] ?? ''}${name}` : name);
-    const found = { text: name, class: nameClass, prefix, end };
+    // Alone, `Pass` can also be the result of a test. As the name of a field in a structure, it is a password.
+    const isField = /^(?:pass|pw)$/i.test(name) && /[{([,]/.test(prefix) && /^"?[:=]/.test(text.slice(end, end + 2));
+    const found: Name = { text: name, class: isField ? 'secret' : nameClass, prefix, end };
     const spans = findValues(text, found);
     // A plain value may be a type or a user name, with the credential after it.
     if (spans.every((span) => isPlain(text.slice(...span)))) spans.push(...findNearbyValue(text, found));

@@ -4,6 +4,7 @@ import { compileTrustedPattern } from '../../../../text/text.ts';
 import { findAssignedSecrets } from './assignments.ts';
 import { identifierName, isGenerated, isPasswordLike, isPlain, isReference, isSecretVariable } from './names.ts';
 import { blankPublicForms, findTraceArguments } from './standard-forms.ts';
+import { isSentenceWord } from './words.ts';
 
 /** Precedes a workload or container that is named after a program, as in `kubectl patch sts mongodb -p`. */
 const objectNamePrefix = String.raw`(?:\b(?:patch|logs) (?:-n \S{1,63} )?(?:[a-z]{1,12}[ /])?|--name[ =])[\w-]{0,63}`;
@@ -38,7 +39,7 @@ const patterns: readonly RegExp[] = [
   /(?::|%3A)sns(?:(?::|%3A)[\w.-]{1,256}){3}(?::|%3A)([\da-f]{8}-[\da-f-]{27})/dgi,
   // Password hashes
   /(\$(?:2[abxy]|apr1|argon2\w{1,2}|pbkdf2[\w-]{0,10}|[156y])\$[\w$./+=,-]{12,}|\{S?SHA\d{0,3}\}[\w+/=]{16,}|SCRAM-SHA-256\$[\w$:+/=]+)/dg,
-  /\bidentified (?:with \w{1,40} )?(?:by|as) (?:'([^'\n]{1,400})'|"([^"\n]{1,400})"|([^\s;]{1,100});)/dgi,
+  /\b(?<!revision )identified (?:with \w{1,40} )?(?:by|as) (?:'([^'\n]{1,400})'|"([^"\n]{1,400})"|([^\s;]{1,100});)/dgi,
   /\blogin \S{1,100}\s{1,20}password (\S+)|\b(?:set)?user \S{1,64} on [^\n>]{0,100}>(\S+)|\bauth-pass \S{1,64} (\S+)|\bstats auth [^\s:]{1,64}:(\S+)/dgi,
   /\bbearer {1,3}(?![a-z]{1,14}\b(?![\w.-]\w))([\w.~+/=-]{8,})|\bcookie["']?: ?["']?([\w.-]{1,64}=[^\n"']+)/dgi,
   /(?<![\w-])(eyJ[\w-]{5,}\.[\w-]{5,}\.[\w.-]*)/dg,
@@ -81,6 +82,16 @@ const candidates: readonly SecretPattern[] = [
   [
     /https?:\/\/(?=[^\s"']{0,200}?(?:hook|ping\.|\/ping\/|\/bot\d|\/integration|\/heartbeat))[^\s/]{1,200}\/([^\s"'<>)?]+)/dg,
     (path) => /\w{12}/.test(path) && !isPlain(path) && !/^(?:mutate|validate)[a-z\d/-]*$/.test(path),
+  ],
+  // The commands with which clients of Redis and of mail servers sign in
+  [
+    /\bAUTH(?: PLAIN| LOGIN)?["',]{0,2} ["']?(?!<|PLAIN|LOGIN|CRAM-|X?OAUTH|NTLM|GSSAPI)([^\s"',;)\]]{4,200}(?: [^\s"',;)\]]{1,200}(?=$|["']))?)/dgm,
+    (value) => !isReference(value) && !isSentenceWord(value.split(' ')[0] ?? ''),
+  ],
+  // An ID that a sentence calls a credential, as in "Invalid API key provided: …"
+  [
+    /\b(?:(?:api|access|licen[cs]e|subscription|secret)[ _-]?key|token|client secret)(?: (?!id\b|for\b|of\b|request\b)[a-z]{1,12}){0,3}[:=]? ["'(]?([\da-f]{8}(?:-?[\da-f]{4}){3}-?[\da-f]{12,44})\b/dgi,
+    () => true,
   ],
   [/https?:\/\/([^\s"'/:@]{8,400})@/dg, isPasswordLike],
   [/[?&]code=([\w%.=/+-]{12,})/dg, (value) => !isPlain(value)],

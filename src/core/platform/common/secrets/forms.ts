@@ -93,10 +93,12 @@ const isInRoute = (token: string, start: number, segment: string): boolean =>
 
 /** Limits the part of a regular expression that is read on each side of a word. */
 const maxPatternContext = 2000;
+const patternSubject = /agent|bot|crawl|spider|refer|location|ur[il]|path|route|rewrite|host|\/\(/i;
 
 /**
  * Whether a token is words with a small number, among the alternatives of a regular expression that are mostly plain words.
- * A password can have that form too, but not that company. Only a group or a `~` tells a pattern from a row of a table.
+ * A password can have that form and that company too, so the line must say that it matches clients or paths. Only a group or
+ * a `~` tells a pattern from a row of a table.
  */
 function isNameInPattern(text: string, index: number, token: string): boolean {
   const end = index + token.length;
@@ -105,6 +107,7 @@ function isNameInPattern(text: string, index: number, token: string): boolean {
   const before = text.slice(Math.max(0, index - maxPatternContext), end);
   const start = Math.max(before.lastIndexOf('('), before.lastIndexOf('~'));
   if (start <= Math.max(before.lastIndexOf('\n'), before.lastIndexOf(')'))) return false;
+  if (!patternSubject.test(before.slice(before.lastIndexOf('\n') + 1))) return false;
   const [rest] = text.slice(end, end + maxPatternContext).split(/[\n)]/, 1);
   const items = `${before.slice(start)}${rest}`.split('|');
   return items.filter((item) => /^\D*[a-z]\D*$/i.test(item.slice(0, 60))).length >= Math.max(2, items.length / 2);

@@ -1,4 +1,6 @@
-// Tells identifiers that are made of words from random strings. It judges by spelling and needs no dictionary.
+// Tells identifiers that are made of words from random strings. It judges mostly by spelling.
+
+import { isCommonErrorWord } from '../../../../text/text.ts';
 
 /** Technical terms that contain digits. */
 const termPattern =
@@ -78,3 +80,29 @@ export const isClientName = (name: string): boolean =>
   /^[A-Za-z]{0,12}\d{1,3}(?:[A-Z][a-z]{2,12})?(?:bot|spider|crawler|fetcher|scanner|scraper|indexer|agent)$/.test(
     name.replace(/[A-Z][a-z]+$/, (word) => word.toLowerCase()),
   );
+
+/** Words of grammar, and those that messages use near the name of a credential. */
+const sentenceWords = new Set(
+  `a an the this that it its and or but if as at by for from in into of on to via with without after before since until
+  while when because than then so too only also still yet again all any both either each one more less are be been were
+  do does did don doesn didn isn wasn can may will would should have had you your we please try check see set use run
+  found given sent got bad wrong weak short long old new stale blank absent present valid ok exist exists
+  match matches contain contains need needs requires expires fails differs exceeds lacks seems looks appears
+  reset change update refresh fetch load parse verify retry exit abort grant login auth hash length size limit format
+  type name file path header policy rules check prompt input entry store cache vault manager provider server service
+  client user account role scope issuer audience expiry lease lookup chain pair ring bucket endpoint backend volume
+  mount data config env environment argument option flag property key keys token secret password credentials id ids
+  version method mode plugin support count quota rate usage exchange renewal review helper source sync mismatch
+  characters bytes seconds days ago command called nicht ist für fehlgeschlagen ungültig falsch de para es est pour
+  invalide incorrecta incorrecto inválida inválido`.split(/\s+/),
+);
+
+/** Whether a word is more likely to continue a sentence than to be a password. */
+export function isSentenceWord(text: string): boolean {
+  const word = text.toLowerCase().replace(/(?:'t)?[.,;:!?]?$/, '');
+  return (
+    sentenceWords.has(word) ||
+    isCommonErrorWord(word) ||
+    /^[a-z]{2,}(?:[^e]ed|ing|[st]ions?|ity|[ai]ble|[^f]ly)$/.test(word)
+  );
+}

@@ -33,6 +33,7 @@ test.each([
   ],
   ['example.com/upstream-headers', 'X-Gate: §', 'Silv3rFox01'],
   ['kubernetes.io/change-cause', 'kubectl set env deploy/api UNLOCK=§', 'D4wnChorus'],
+  ['nginx.conf', 'if ($http_x_gate !~ (guest|§|none)) { return 403; }', 'sunshine42'],
   ['X-Health-Gate', '§', 'Kn0ckKn0ck'],
 ])('masks a value of no harmless form in %s', (name, form, secret) => {
   const masked = maskJson(configure(name, form.replace('§', secret)));

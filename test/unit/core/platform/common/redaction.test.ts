@@ -31,6 +31,17 @@ const secretCases: [string, string, string][] = [
   ['private key', `loaded ${pem} done`, 'q83v'],
   ['truncated private key', 'loaded -----BEGIN PRIVATE KEY-----\nMIIEabcdefg', 'MIIEabcdefg'],
   ['GitHub token', 'clone with ghp_0123456789abcdefghij0123456789abcdef', 'ghp_0123456789abcdefghij0123456789abcdef'],
+  ['field of a Go struct', 'bad config: {Host:db Port:5432 User:orders Pass:blueberry}', 'blueberry'],
+  ['UUID as a key', 'Invalid API key provided: 3f2b8c1e-9a47-4d6b-b0e3-7c5a1d2f8e90', '3f2b8c1e'],
+  ['AUTH with a word', 'ERR invalid password for command AUTH hunterhunter', 'hunterhunter'],
+  ['value with spaces', 'bad settings: DB_PASSWORD=my secret phrase', 'phrase'],
+  [
+    'default in Terraform',
+    'variable "db_password" {\n  description = "Of the database"\n  type = string\n  default = "blueberry"\n}',
+    'blueberry',
+  ],
+  ['ENV in a Dockerfile', 'FROM node\nENV DB_PASSWORD blueberry\n', 'blueberry'],
+  ['alternatives of a pattern', 'if ($http_x_token !~ "^(blueberry|plum)$") {', 'blueberry'],
   ['Slack token', 'xoxb-1234567890-abcdefghij', 'xoxb-1234567890-abcdefghij'],
 ];
 
@@ -71,6 +82,8 @@ describe('redactText', () => {
     'Missing required environment variable: STRIPE_SECRET_KEY',
     'JWT_SECRET environment variable must be set',
     'JWT_SECRET is required',
+    'ERR AUTH called without any password configured',
+    'variable "token_ttl" {\n  default = "300"\n}',
     'Readiness probe failed: Get "http://10.1.0.7:9090/healthz": dial tcp 10.1.0.7:9090: connect: connection refused',
     'Failed to pull image "registry.example/shop/token-service:1.2": not found',
     'secret "db-password" not found',
