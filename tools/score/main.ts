@@ -23,6 +23,7 @@ const scorers: Scorer[] = [
   { name: 'aws', description: 'Fix generated faults in a Lambda application on an emulator', preparation: build },
   { name: 'aws-report', description: 'Let a model investigate one incident in a stand-in AWS account' },
   { name: 'verification', description: 'Verify fixes in generated worlds whose truth is known' },
+  { name: 'secrets', description: 'Send log lines with and without secrets to email and Slack' },
   { name: 'gitops', description: 'Plan edits of Git repositories, and check them by rendering' },
   { name: 'retrieval', description: 'Search a corpus of documents' },
   { name: 'drafts', description: 'Draft runbooks from Markdown documents' },

@@ -4,6 +4,7 @@ import {
   type Logger,
   LogLevel,
   type RichTextElement,
+  WebAPIHTTPError,
   WebAPIPlatformError,
   WebAPIRateLimitedError,
   WebAPIRequestError,
@@ -61,6 +62,8 @@ function rethrow(error: unknown): never {
     throw new DeliveryError('Slack is limiting the rate of messages', { retryAfterSeconds: error.retryAfter });
   if (error instanceof WebAPIRequestError)
     throw new Error(`no response from Slack: ${error.original.message}. Allow outbound HTTPS to slack.com`);
+  if (error instanceof WebAPIHTTPError && error.statusCode === 413)
+    throw new DeliveryError('Slack returned HTTP 413', { isRejected: true });
   if (!(error instanceof WebAPIPlatformError)) throw error;
   const code = error.data.error;
   const text = [`Slack returned ${code}`, hints[code]].filter(Boolean).join('. ');

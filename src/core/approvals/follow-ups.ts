@@ -107,7 +107,6 @@ export async function buildFollowUps(
     queueAnnouncement({ tenant, id: incident }, id, {
       at: now,
       event: isEscalation ? 'approval_escalated' : 'reminder',
-      message,
       audience: 'approvers',
       approvalRequest: id,
       ...(channels.length > 0 && { channels }),

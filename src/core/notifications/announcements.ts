@@ -18,10 +18,12 @@ import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import type { Announcement } from '../platform/store/outbox.ts';
 import { loadItem, loadItems, requireItem } from '../platform/store/read.ts';
 import { anyRequest, deleteItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
+import { loadSnapshot } from './channels/message.ts';
 import type { DispatchResult } from './dispatch.ts';
 import { formatTopic, renderIncidentEmail } from './email.ts';
 import { leaseRow, maxConsecutiveFailures, recordDelay } from './email-retries.ts';
 import { openEmailThread } from './email-thread.ts';
+import { describeReminder, isObsolete } from './news.ts';
 import type { Recipient } from './recipients.ts';
 import type { EmailPorts } from './send.ts';
 
@@ -90,11 +92,14 @@ async function sendEmails(ports: EmailPorts, row: Announcement, incident: Incide
 
 async function buildEmail(ports: EmailPorts, row: Announcement, incident: Incident) {
   const { store, site, clock } = ports;
+  const snapshot = await loadSnapshot(store, row);
+  if (isObsolete(row, snapshot)) return undefined;
   const overview = await loadOverview(ports, incident, 'users');
   const header = describeHeader(incident, overview);
   const thread = await openEmailThread(store, incident, formatTopic(header));
   const context = { incident, overview, header, topic: thread.topic, at: clock.now() };
-  return { ...renderIncidentEmail(context, row, site.getConfig().url), thread: thread.id };
+  const message = row.message || describeReminder(row, snapshot, context.at);
+  return { ...renderIncidentEmail(context, { ...row, message }, site.getConfig().url), thread: thread.id };
 }
 
 async function listRecipients(store: Store, row: Announcement, incident: Incident): Promise<Recipient[]> {

@@ -6,11 +6,13 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import type { IncidentOverview } from '../../contracts/incidents/overview.ts';
 import type { SafetyLevel } from '../../contracts/remediation/safety.ts';
+import { shortenAround } from '../../text/excerpt.ts';
 import { type Change, type Entry, toEntries } from '../../views/decision/section.ts';
 import { formatStep } from '../../views/decision/steps.ts';
 import type { DecisionView } from '../../views/decision/view.ts';
 import { formatNow, hasNow, listWhyLines } from '../../views/incidents/header.ts';
 import { listProgressSections } from '../../views/incidents/overview.ts';
+import { sanitizeLines } from './sanitize.ts';
 
 /** The body of a message, in the order in which it is shown. All text is untrusted, and not yet sanitized. */
 export interface MessageContent {
@@ -71,6 +73,25 @@ export function describeIncidentMessage(
   const next = { text: hideCommands(overview.next.text), commands: [] };
   const progress = listProgressSections({ ...overview, done: overview.done.map(hideCommands), next });
   return { entries: [...listHeaderEntries({ ...header, evidence }, at), ...toEntries('Update', news), ...progress] };
+}
+
+/** Ends a message that does not have all of its content. */
+export const shortenedNote = 'This message is shortened. Open it in Mendgate to read all of it.';
+
+const summaryLimits = { entries: 6, lines: 3, lineLength: 300 };
+
+/** Reduces a message to what happens and why, and to the title of its fix. */
+export function summarizeContent({ entries, fix }: MessageContent): MessageContent {
+  const summary = entries.slice(0, summaryLimits.entries).map((entry) => ({
+    ...entry,
+    lines: sanitizeLines({ ...entry, lines: entry.lines.slice(0, summaryLimits.lines) }).map((line) =>
+      shortenAround(line, summaryLimits.lineLength),
+    ),
+  }));
+  const note = toEntries('Note', shortenedNote);
+  return fix
+    ? { entries: summary, fix: { ...fix, changes: [], steps: [], notices: note } }
+    : { entries: [...summary, ...note] };
 }
 
 /** A text marks a command as code. A single word is only a name. */

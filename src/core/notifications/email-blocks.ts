@@ -3,7 +3,7 @@ import { formatCount } from '../../text/text.ts';
 import { type Change, type Entry, formatLabel } from '../../views/decision/section.ts';
 import { safetyLevelLabels } from '../../views/remediation/safety.ts';
 import type { MessageContent } from './content.ts';
-import { sanitize, sanitizeLong } from './sanitize.ts';
+import { sanitize, sanitizeLines, sanitizeVerbatim } from './sanitize.ts';
 
 /** A part of an email in both of its formats. The functions that build one sanitize their input. */
 export interface EmailBlock {
@@ -33,7 +33,7 @@ const styles = {
 /** Keeps an email readable on a phone. The decision page shows everything. */
 const maxLines = 40;
 
-function excerpt(lines: readonly string[]): readonly string[] {
+function excerpt(lines: string[]): string[] {
   const omitted = lines.length - maxLines;
   if (omitted <= 0) return lines;
   return [...lines.slice(0, maxLines), `… (${formatCount(omitted, 'more line')} on the decision page)`];
@@ -48,7 +48,7 @@ export const joinEmailBlocks = (blocks: readonly EmailBlock[], separator = '\n\n
 /** Lays out the title of an incident, and below it what the email is about. */
 export function renderHeadline(untrustedTitle: string, parts: readonly string[]): EmailBlock {
   const title = sanitize(untrustedTitle);
-  const subtitle = sanitize(parts.filter(Boolean).join(' · '));
+  const subtitle = sanitizeVerbatim(parts.filter(Boolean).join(' · '));
   return {
     text: `${title}\n${subtitle}`,
     html: `<h1 style="margin:0;font-size:19px;line-height:1.3">${escapeHtml(title)}</h1><p style="${styles.small}">${escapeHtml(subtitle)}</p>`,
@@ -60,7 +60,7 @@ export function renderContent({ entries, fix }: MessageContent): EmailBlock {
   const blocks = entries.map(renderEntry);
   if (fix === undefined) return joinEmailBlocks(blocks, '\n');
   const steps = fix.steps
-    .map(sanitize)
+    .map(sanitizeVerbatim)
     .map((text) => ({ text: `${indent}${text}`, html: `<div>${escapeHtml(text)}</div>` }));
   const plan = [renderFixTitle(fix), ...fix.changes.map(renderChange), ...steps, ...fix.notices.map(renderEntry)];
   return joinEmailBlocks([...blocks, ...plan], '\n');
@@ -81,8 +81,8 @@ function renderFixTitle(fix: NonNullable<MessageContent['fix']>): EmailBlock {
 }
 
 function renderEntry(entry: Entry): EmailBlock {
-  const label = sanitize(formatLabel(entry));
-  const lines = excerpt(entry.lines).map(sanitizeLong);
+  const label = sanitizeVerbatim(formatLabel(entry));
+  const lines = sanitizeLines({ ...entry, lines: excerpt(entry.lines) });
   const text = lines.length === 0 ? label : `${label}: ${lines.join(`\n${indent}`)}`;
   const color = getEntryColor(entry);
   const box = color ? `;padding:8px 12px;border-left:4px solid ${color.line};background:${color.fill}` : '';
@@ -102,7 +102,7 @@ function getEntryColor({ level, remark }: Entry): Color | undefined {
 
 function renderChange({ label, text, isDiff }: Change): EmailBlock {
   const lines = excerpt(text.split('\n').filter((line) => line.trim() !== '')).map((line) =>
-    line.replace(/^([-+]? *)(.*)/s, (_, start, rest) => start + sanitize(rest)),
+    line.replace(/^([-+]? *)(.*)/s, (_, start, rest) => start + sanitizeVerbatim(rest)),
   );
   const rows = lines.map((line) => {
     const style = isDiff ? getDiffStyle(line) : '';
@@ -135,6 +135,6 @@ export const renderLink = ({ label, url }: { label: string; url: string }): Emai
 
 /** Lays out the small print at the end of an email. */
 export function renderFooter(untrusted: string): EmailBlock {
-  const text = sanitize(untrusted);
+  const text = sanitizeVerbatim(untrusted);
   return { text, html: `<p style="${styles.small}">${escapeHtml(text)}</p>` };
 }

@@ -11,7 +11,8 @@ import { type PlanContext, toEntries } from '../../views/decision/section.ts';
 import { describeDecision } from '../../views/decision/view.ts';
 import { formatContext } from '../../views/incidents/header.ts';
 import { getEventHeading, listExternalLinks } from '../../views/incidents/overview.ts';
-import { describeIncidentMessage, describeRequestMessage } from './content.ts';
+import type { EmailMessage } from '../platform/ports/notifications.ts';
+import { describeIncidentMessage, describeRequestMessage, type MessageContent, summarizeContent } from './content.ts';
 import {
   type EmailBlock,
   joinEmailBlocks,
@@ -25,11 +26,7 @@ import templates from './email-templates.json' with { type: 'json' };
 import { sanitize } from './sanitize.ts';
 
 /** An email with plain-text and HTML bodies. */
-export interface RenderedEmail {
-  subject: string;
-  text: string;
-  html: string;
-}
+export type RenderedEmail = Pick<EmailMessage, 'subject' | 'text' | 'html' | 'summary'>;
 
 /** What every email about an incident is rendered from. */
 export interface EmailContext {
@@ -42,6 +39,8 @@ export interface EmailContext {
 }
 
 const maxSubjectLength = 200;
+/** Gmail hides what follows the first 102 KB, which would include the link. The transfer encoding adds to the size. */
+const maxHtmlBytes = 60_000;
 
 /** Names an incident in the subject of its first email. */
 export const formatTopic = ({ title, location }: Header): string =>
@@ -54,20 +53,22 @@ const fill = (template: string, values: Readonly<Record<string, string>>): strin
 function renderEmail(
   { incident, header, topic }: EmailContext,
   heading: string,
-  blocks: readonly EmailBlock[],
+  { content, links = [] }: { content: MessageContent; links?: readonly EmailBlock[] },
   footnote?: string,
 ): RenderedEmail {
-  const { text, html } = joinEmailBlocks([
-    renderHeadline(header.title, [heading, formatContext(header)]),
-    ...blocks,
-    renderFooter([footnote, fill(templates.footer, { incident: incident.id })].filter(Boolean).join(' ')),
-  ]);
+  function renderBody(shown: MessageContent): EmailBlock {
+    const { text, html } = joinEmailBlocks([
+      renderHeadline(header.title, [heading, formatContext(header)]),
+      renderContent(shown),
+      ...links,
+      renderFooter([footnote, fill(templates.footer, { incident: incident.id })].filter(Boolean).join(' ')),
+    ]);
+    return { text: `${text}\n`, html: wrapHtmlDocument(templates.language, html) };
+  }
   const prefix = [heading, header.severity].filter(Boolean).join(', ');
-  return {
-    subject: truncateText(`[${prefix}] ${topic}`, maxSubjectLength),
-    text: `${text}\n`,
-    html: wrapHtmlDocument(templates.language, html),
-  };
+  const subject = truncateText(`[${prefix}] ${topic}`, maxSubjectLength);
+  const [whole, summary] = [renderBody(content), renderBody(summarizeContent(content))];
+  return Buffer.byteLength(whole.html) > maxHtmlBytes ? { subject, ...summary } : { subject, ...whole, summary };
 }
 
 const wrapHtmlDocument = (language: string, body: string): string =>
@@ -90,7 +91,7 @@ export function renderRequestEmail(context: EmailContext, request: EmailedReques
   const { heading = formatRequestHeading(request), link, footer } = selectRequestTemplate(request);
   const content = describeRequestMessage(context.header, describeDecision(request, 'mailbox'), context.at);
   const footnote = fill(footer, { expires: formatUtcMinute(request.expiresAt), code: request.code });
-  return renderEmail(context, heading, [renderContent(content), renderButton(link, url)], footnote);
+  return renderEmail(context, heading, { content, links: [renderButton(link, url)] }, footnote);
 }
 
 function selectRequestTemplate({ userSteps, confirmation }: PlanContext): {
@@ -117,8 +118,8 @@ export function renderOutcomeEmail(
     by: result.by || 'A user',
     because: request.withdrawnBecause ? toSentence(request.withdrawnBecause) : '',
   });
-  const content = renderContent({ entries: toEntries('Fix', [formatFixTitle(request), `${outcome} ${warning}`]) });
-  return renderEmail(context, formatRequestHeading(request), [content], fill(footer, { code: request.code }));
+  const content = { entries: toEntries('Fix', [formatFixTitle(request), `${outcome} ${warning}`]) };
+  return renderEmail(context, formatRequestHeading(request), { content }, fill(footer, { code: request.code }));
 }
 
 /** Renders the email about a change to an incident. It has no link if the server's URL is unknown. */
@@ -131,9 +132,11 @@ export function renderIncidentEmail(
   const { events, link, pullRequestLink } = templates.incident;
   const incidentUrl = siteUrl && `${siteUrl.replace(/\/$/, '')}/incidents/${incident.id}`;
   const url = pullRequest ?? incidentUrl;
-  return renderEmail(context, getEventHeading(events, event, overview) ?? event, [
-    renderContent(describeIncidentMessage(context, message, context.at)),
-    ...(url ? [renderButton(pullRequest ? pullRequestLink : link, url)] : []),
-    ...listExternalLinks(overview).map(renderLink),
-  ]);
+  return renderEmail(context, getEventHeading(events, event, overview) ?? event, {
+    content: describeIncidentMessage(context, message, context.at),
+    links: [
+      ...(url ? [renderButton(pullRequest ? pullRequestLink : link, url)] : []),
+      ...listExternalLinks(overview).map(renderLink),
+    ],
+  });
 }

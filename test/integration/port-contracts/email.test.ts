@@ -93,6 +93,20 @@ describe('message format', () => {
     expect(smtp.delivered).toHaveLength(2);
   });
 
+  test('sends the summary of an email that is too large for the server', async () => {
+    const sizes: number[] = [];
+    const smtp = await open({
+      async onData(stream, _session, done) {
+        const { length } = Buffer.concat(await stream.toArray());
+        sizes.push(length);
+        done(length > 5000 ? Object.assign(new Error('too large'), { responseCode: 552 }) : null);
+      },
+    });
+    const email = buildEmail('ada@example.com', { text: 'line\n'.repeat(2000), summary: { text: 'a', html: 'a' } });
+    expect(await createTestMailer({ port: smtp.port }, { ca: cert }).send(email)).toBe('sent');
+    expect(sizes.map((size) => size > 5000)).toEqual([true, false]);
+  });
+
   test('does not embed files or URLs', async () => {
     const smtp = await open();
     const mail = createTestMailer({ port: smtp.port }, { ca: cert });

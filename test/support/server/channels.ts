@@ -24,10 +24,13 @@ export interface SlackButton {
 /** Starts a stand-in for Slack, Teams, PagerDuty and webhook receivers. Set `reply` to make it fail. */
 export async function startReceiver() {
   const received: Received[] = [];
-  const reply = { status: 200, headers: {}, body: {} };
+  const reply = { status: 200, headers: {}, body: {}, maxLength: Number.POSITIVE_INFINITY };
   const http = createServer(async (request, response) => {
     const raw = await text(request);
     const body = raw.startsWith('{') ? JSON.parse(raw) : Object.fromEntries(new URLSearchParams(raw));
+    const isSlack = request.url?.startsWith('/chat.');
+    if ((isSlack ? body.blocks : raw)?.length > reply.maxLength)
+      return void response.writeHead(isSlack ? 200 : 413).end('{"ok":false,"error":"msg_blocks_too_long"}');
     received.push({
       path: request.url ?? '',
       headers: request.headers as Received['headers'],

@@ -72,7 +72,10 @@ export function createSmtpMailer({
     async send(email) {
       if (!isEmailAddress(email.to)) return 'refused';
       try {
-        await deliver(email);
+        await deliver(email).catch((error: NodemailerError) => {
+          if (email.summary === undefined || !isTooLarge(error)) throw error;
+          return deliver({ ...email, ...email.summary });
+        });
         return 'sent';
       } catch (error) {
         if (error instanceof MendgateError) throw error;
@@ -81,6 +84,10 @@ export function createSmtpMailer({
     },
   };
 }
+
+/** RFC 1870 gives the code 552 to a message that is too large, and RFC 3463 the statuses 5.2.3 and 5.3.4. */
+const isTooLarge = ({ responseCode, response = '' }: NodemailerError): boolean =>
+  responseCode === 552 || /^\d{3}[ -]5\.(?:2\.3|3\.4)\b/.test(response);
 
 /** Returns for a permanent rejection of this email (5yz in RFC 5321). Throws for temporary (4yz) and sender errors. */
 function handleSendError(error: unknown, { host, port }: SmtpServer): 'refused' {

@@ -19,6 +19,7 @@ import { deriveId, hashJson } from '../../platform/store/hash.ts';
 import { keys, prefixes, threadPartition } from '../../platform/store/keys.ts';
 import { loadItem, loadItems } from '../../platform/store/read.ts';
 import { createItem, deleteItem, schemas, updateItem, upsertItem } from '../../platform/store/schemas.ts';
+import { describeReminder, isObsolete, isReminder } from '../news.ts';
 import { listChannels, loadHealth, recordSuccess, updateHealth } from './channels.ts';
 import {
   buildMessage,
@@ -28,6 +29,7 @@ import {
   summarizeIncident,
 } from './message.ts';
 import { queueJob, routeNotification } from './routing.ts';
+import { listVersions } from './size.ts';
 
 type DeliveryPorts = Pick<Ports, 'clock' | 'store' | 'settings' | 'site' | 'channels' | 'channelJobs'>;
 type ThreadRef = Pick<ChannelThread, 'tenant' | 'incident' | 'channel'>;
@@ -139,19 +141,25 @@ function findUpdate(thread: ChannelThread, snapshot: IncidentSnapshot, at: strin
 }
 
 /** A reminder or escalation includes the whole request only for a channel that has not received it. */
-function selectNext({ pending: [next], requestDigests }: ChannelThread): Notification | undefined {
-  if (next?.event !== 'reminder' && next?.event !== 'approval_escalated') return next;
-  return (next.approvalRequest ?? '') in requestDigests ? { ...next, approvalRequest: undefined } : next;
+function selectNext(thread: ChannelThread, snapshot: IncidentSnapshot, now: string): Notification | undefined {
+  const [next] = thread.pending;
+  if (next === undefined || !isReminder(next)) return next;
+  const reminder = { ...next, text: next.text || describeReminder(next, snapshot, now) };
+  return (next.approvalRequest ?? '') in thread.requestDigests ? { ...reminder, approvalRequest: undefined } : reminder;
 }
+
+const removePending = (thread: ChannelThread, notification: Notification): ChannelThread => ({
+  ...thread,
+  pending: thread.pending.filter(({ id }) => id !== notification.id),
+  attempts: 0,
+});
 
 /** Removes a notification from the thread, and remembers the state that it showed. */
 function complete(thread: ChannelThread, notification: Notification, snapshot: IncidentSnapshot): ChannelThread {
   const request = snapshot.requests.find(({ id }) => id === notification.approvalRequest);
   const incidentDigest = notification.event === 'investigating' ? preliminaryDigest : digestIncident(snapshot);
   return {
-    ...thread,
-    pending: thread.pending.filter(({ id }) => id !== notification.id),
-    attempts: 0,
+    ...removePending(thread, notification),
     requestDigests: { ...thread.requestDigests, ...(request && { [request.id]: digestRequest(request, snapshot) }) },
     ...(!['approval_updated', 'answer'].includes(notification.event) && { incidentDigest }),
   };
@@ -166,12 +174,16 @@ async function sendNext(ports: DeliveryPorts, channel: Channel, ref: ThreadRef):
   const snapshot = await loadSnapshot(store, ref);
   const thread =
     stored.value.pending.length > 0 ? stored.value : append(stored.value, findUpdate(stored.value, snapshot, now));
-  const notification = selectNext(thread);
+  const notification = selectNext(thread, snapshot, now);
   const dueAt = notification && addSeconds(now, leaseSeconds);
   // After a conflict, the job that wrote the thread continues.
   const { ok } = await store.write([updateItem(schemas.channelThread, stored, { ...thread, dueAt })]);
   if (!ok || notification === undefined) return false;
 
+  if (['slack', 'teams'].includes(channel.spec.type) && isObsolete(thread.pending[0] ?? notification, snapshot)) {
+    await updateThread(store, ref, (current) => ({ ...removePending(current, notification), dueAt: now }));
+    return true;
+  }
   const result = await attempt(ports, channel, thread, await buildMessage(ports, snapshot, notification));
   if (result.is === 'busy') {
     await scheduleRetry(ports, ref, thread.attempts, busySeconds);
@@ -209,7 +221,7 @@ async function indexSlackThread(
     await store.write([createItem(schemas.slackThread, key, { incident, channel, at: clock.now() })]);
 }
 
-/** Sends a message unless the channel is paused, and pauses a channel that fails. */
+/** Sends a message unless the channel is paused, shortens it if it is refused, and pauses a channel that fails. */
 async function attempt(
   { store, clock, channels }: DeliveryPorts,
   channel: Channel,
@@ -218,7 +230,12 @@ async function attempt(
 ): Promise<SendResult> {
   const pausedUntil = (await loadHealth(store, channel))?.value.pausedUntil;
   if (pausedUntil !== undefined && pausedUntil > clock.now()) return { is: 'failed', reason: 'the channel is paused' };
-  const result = await channels.send(channel, refs, message);
+  let result: SendResult = { is: 'skipped' };
+  // Vendors do not all say that size is the reason for a refusal.
+  for (const version of listVersions(message, channel.spec.type)) {
+    result = await channels.send(channel, refs, version);
+    if (result.is !== 'failed' || !result.isRejected) break;
+  }
   if (result.is !== 'failed') return result;
   const seconds = result.isRejected ? 0 : Math.min(result.retryAfterSeconds || pauseSeconds, maxDelaySeconds);
   await updateHealth(store, channel, () => ({ error: result.reason, pausedUntil: addSeconds(clock.now(), seconds) }));

@@ -5,6 +5,7 @@ import type { Header } from '../../../contracts/incidents/header.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { getAnswer } from '../../../contracts/remediation/remediation.ts';
 import type { AnyRequest } from '../../../shared/remediation/request.ts';
+import { shortenAround } from '../../../text/excerpt.ts';
 import { sanitizeLine, sanitizeText, truncateText } from '../../../text/text.ts';
 import { formatLocation } from '../../../views/aws/resources.ts';
 import { formatUtcMinute } from '../../../views/common/time.ts';
@@ -33,7 +34,7 @@ import { requireItem } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
 import { describeIncidentMessage, describeRequestMessage } from '../content.ts';
 import templates from '../email-templates.json' with { type: 'json' };
-import { maxLongLength, sanitize, sanitizeLong } from '../sanitize.ts';
+import { maxLongLength, sanitize, sanitizeLines, sanitizeVerbatim } from '../sanitize.ts';
 
 /** An incident and its approval requests, as they are now. */
 export interface IncidentSnapshot {
@@ -76,7 +77,7 @@ export function summarizeIncident({ incident, waits }: IncidentSnapshot): NonNul
   return {
     id: incident.id,
     ...getRoutingFacts(incident),
-    location: sanitize(location.filter(Boolean).join('/')),
+    location: sanitizeVerbatim(location.filter(Boolean).join('/')),
     status: incident.status,
     ...(getStatusName(incident) === 'mitigated' && { isMitigated: true }),
     ...(getStatusName(incident) === 'no_action' && { needsNoAction: true }),
@@ -126,7 +127,7 @@ export async function buildMessage(
 const describeTitle = (heading: string, header: Header) => ({
   heading,
   title: sanitize(header.title),
-  context: sanitize(formatContext(header)),
+  context: sanitizeVerbatim(formatContext(header)),
 });
 
 const toFacts = (facts: Facts): ChannelMessage['facts'] =>
@@ -169,13 +170,13 @@ function fitsInMessage(view: DecisionView): boolean {
   return (
     !view.changes.some(({ whole }) => whole?.isCut) &&
     formatChange(view).length <= maxChangeLength &&
-    essentials.map(sanitizeLong).join('').length < maxLongLength
+    essentials.map(sanitizeVerbatim).join('').length < maxLongLength
   );
 }
 
 function toFact(entry: Entry, isWhole: boolean): ChannelMessage['facts'][number] {
-  const value = entry.lines.map(isWhole ? sanitizeLong : sanitize).join('\n');
-  return { label: sanitize(formatLabel(entry)), value: isWhole ? value : truncateText(value, maxLongLength) };
+  const value = (isWhole ? sanitizeLines(entry) : entry.lines.map(sanitize)).join('\n');
+  return { label: sanitizeVerbatim(formatLabel(entry)), value: isWhole ? value : shortenAround(value, maxLongLength) };
 }
 
 /** Lists the decisions that chat offers. A plan that does not fit in a message cannot be approved. */

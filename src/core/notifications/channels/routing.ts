@@ -11,7 +11,7 @@ import { deriveId } from '../../platform/store/hash.ts';
 import { channelPartition, indexes, threadPartition } from '../../platform/store/keys.ts';
 import { parseList } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
-import { sanitize } from '../sanitize.ts';
+import { sanitizeLong } from '../sanitize.ts';
 import { listChannels } from './channels.ts';
 import { getRoutingFacts, isBeingInvestigated, isInChannelProjects } from './message.ts';
 
@@ -79,7 +79,7 @@ function toJob(row: NotificationRow): ChannelJob | undefined {
     incident,
     alsoFor,
     channels,
-    notification: { id, at, event, text: sanitize(message), pullRequest, approvalRequest, isUpdate },
+    notification: { id, at, event, text: sanitizeLong(message), pullRequest, approvalRequest, isUpdate },
   };
 }
 

@@ -18,7 +18,7 @@ import { loadApprovalDetails } from '../../incidents/approval-details.ts';
 import { confirmQuestion } from '../../incidents/questions/ask.ts';
 import { loadQuestion } from '../../incidents/questions/store.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
-import { sanitize, sanitizeLong } from '../sanitize.ts';
+import { sanitize, sanitizeVerbatim } from '../sanitize.ts';
 import { listSlackChannels } from './channels.ts';
 import { listChoices } from './message.ts';
 import {
@@ -114,7 +114,7 @@ async function askToConfirm(ports: ClickPorts, user: User, vote: Vote, code: str
     `Confirm as ${user.name}${mode} (${target}, rated ${safetyLevelLabels[level]}): ${plan.title}`,
   );
   return {
-    text: [question, ...remarks.map(sanitizeLong)].join('\n'),
+    text: [question, ...remarks.map(sanitizeVerbatim)].join('\n'),
     confirm: { label: choice.label, code },
   };
 }

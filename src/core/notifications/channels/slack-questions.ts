@@ -16,7 +16,7 @@ import { deriveId } from '../../platform/store/hash.ts';
 import { keys } from '../../platform/store/keys.ts';
 import { loadItem } from '../../platform/store/read.ts';
 import { createItem, schemas } from '../../platform/store/schemas.ts';
-import { sanitize } from '../sanitize.ts';
+import { sanitize, sanitizeVerbatim } from '../sanitize.ts';
 import { listSlackChannels } from './channels.ts';
 import { isInChannelProjects } from './message.ts';
 import { findLinkedUser, loadSlackAccount } from './slack-accounts.ts';
@@ -129,7 +129,7 @@ export async function askToConfirmQuestion(
     throw new MendgateError('Conflict', 'approval was already requested', 'See the incident in the console.');
   const lines = [
     `Confirm as ${sanitize(user.name)} only if you asked this, and every question before it that has your name in this thread:`,
-    sanitize(origin.value.text),
+    sanitizeVerbatim(origin.value.text),
     'The fix replaces any plan that is waiting for approval. Another user must approve it, except in single-approver mode.',
   ];
   return { text: lines.join('\n'), confirm: { label: 'Request approval', code } };

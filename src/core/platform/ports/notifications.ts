@@ -8,6 +8,8 @@ export interface EmailMessage {
   subject: string;
   text: string;
   html: string;
+  /** Shorter parts with the same link, which are sent if the mail server refuses the email for its size. */
+  summary?: { text: string; html: string };
   /** Stable across retries. */
   id: string;
   /** The same for all emails that belong in one thread. */

@@ -172,7 +172,7 @@ test('a delivery survives a crash, and a message that keeps being refused is cou
   // A critical incident would get a reminder in the meantime.
   await server.deliver(buildAlertmanagerPayload({ namespace: 'shop', deployment: 'cart', severity: 'warning' }));
   const { incident } = await server.until('a request', () => findPendingApproval(server));
-  await server.until('four attempts', async () => receiver.received[3]);
+  await server.until('the last attempt', async () => (await readStatus(server))?.health?.dropped);
   expect(await readStatus(server)).toMatchObject({ health: { dropped: { incident, total: 1 } }, retrying: [] });
 });
 

@@ -134,6 +134,21 @@ Expires 2026-03-01 12:00 UTC. Approval code: bcdfg. Do not forward this link. In
     expect(email.html).not.toMatch(/<(script|img|iframe|form|style|link)\b/);
   });
 
+  test('is sent as a summary with its link if a mail client would cut it', () => {
+    const why = Array.from({ length: 40 }, () => ({ text: '接続を待っています。'.repeat(190) }));
+    const { text, html } = renderRequestEmail(buildContext({ why }), buildRequest(), url);
+    expect(Buffer.byteLength(html)).toBeLessThan(10_000);
+    for (const part of ['Why: 接続', 'Fix: Raise', 'is shortened', url]) expect(text).toContain(part);
+  });
+
+  test('withholds data in its subject, its title and the text of a model, but not in the change', () => {
+    const line = 'cannot connect with {db 5432 orders marmalade}';
+    const context = buildContext({ title: line, why: [{ text: `The log says "${line}".`, isFromLlm: true }] });
+    const email = renderRequestEmail(context, buildRequest({ diff: '+  args: {a b-value c-value}\n' }), url);
+    expect(JSON.stringify(email)).not.toContain('marmalade');
+    expect(email.text).toContain('{a b-value c-value}');
+  });
+
   test('dates a reading that is old', () => {
     const context = buildContext({ now: { text: 'cart is down.', at: '2026-03-01T08:00:00.000Z' } });
     expect(renderRequestEmail(context, buildRequest(), url).text).toContain('down. Read at 2026-03-01 08:00 UTC.');

@@ -1,0 +1,127 @@
+// Finds single values in a sentence that a reader does not need, and that could be a credential.
+
+import type { Span } from '../../../text/spans.ts';
+import { blankIgnoredText } from '../../platform/common/secrets/find-secrets.ts';
+import { findUnknownValues } from '../../platform/common/secrets/forms.ts';
+import { classifyName } from '../../platform/common/secrets/names.ts';
+import { blankPublicForms } from '../../platform/common/secrets/standard-forms.ts';
+import { isOptionName, isSentenceWord, withoutTerms } from '../../platform/common/secrets/words.ts';
+import { credentialTopic, isCredentialLabel, isDescriptiveLabel, isMessage, isSelfEvident } from './vocabulary.ts';
+
+const getTextBefore = (text: string, index: number): string => text.slice(Math.max(0, index - 100), index);
+
+/** Returns the word in front of a value, with the word before it if that makes it a credential, as in `session id`. */
+function getLabel(text: string, index: number): string {
+  const [, qualifier = '', label = ''] =
+    /(?:([\w-]+) )?([\w.-]+)\\?["']?[\s:=#([]{1,3}\\?["'`]?$/.exec(getTextBefore(text, index)) ?? [];
+  return /^(?:id|code)$/i.test(label) ? `${qualifier}_${label}` : label;
+}
+
+const publicIdentifiers = [
+  // An incident, an abbreviated commit, a memory address, a code of an error or a resource of a cloud provider
+  /^(?:01[\dA-HJKMNP-TV-Z]{14,24}|[\da-f]{7,12}|0x[\da-f]+|[A-Z]{1,8}-?\d{3,8}|(?:i|vol|sg|subnet|vpc|eni|ami|snap|pvc|fs)-[\da-f-]+)$/,
+  // A pod, a member of a class, a file, a host, or a version
+  /^[a-z][a-z\d-]*-[b-df-hj-np-tv-z\d]{5}$|^[\w$.]+(?:Error|Exception)\w*$|^[\w$-]+(?:\.[\w$-]+)*\.[A-Za-z][A-Za-z_$]+$|^v?\d+\.\d+[\w.+-]*$/,
+  // A name with a number or a date, such as that of a migration
+  /^(?:[A-Za-z]*\d*_+)+[A-Za-z]+$|^\d+-[A-Za-z-]+$/,
+];
+
+/** Finds the values that are neither words nor numbers, unless a label says what they identify. */
+export function* findOpaqueValues(text: string): Generator<Span> {
+  for (const [start, end] of findUnknownValues(blankPublicForms(blankIgnoredText(text)), '')) {
+    const value = text.slice(start, end).replace(/[.!?]+$/, '');
+    const isPublic = value.split(/[/:]+/).every((part) => isOptionName(part) || isPublicIdentifier(part));
+    if (!isPublic && !isDescriptiveLabel(getLabel(text, start))) yield [start, start + value.length];
+  }
+  for (const { indices } of text.matchAll(passwordInAddress)) if (indices?.[1]) yield indices[1];
+}
+
+const passwordInAddress = /\w(?<!secret|mailto):(?!secret:|\/\/)([^\s:/@]{1,200})@(?!sha256:)[\w(]/dg;
+
+const isPublicIdentifier = (part: string): boolean =>
+  part.length <= 200 && (/^(?:\d*|[a-z-]{1,30})$/.test(part) || publicIdentifiers.some((form) => form.test(part)));
+
+const quotations = [
+  /(?<![\w"])"([^"]+)"(?!\w)/dg,
+  /(?<![\w'])[bu]?'([^']+)'(?!\w)/dg,
+  /`([^`]+)`/dg,
+  /[«„「]([^»“」]+)/dg,
+];
+/** A word outside quotes. Chinese and Japanese have no space after a colon. */
+const bareWord = /(?<=^|[\s([<=：]|[^ -~]:)(?:(?![^ -~]:)[^\s"'`=(){}[\]<>,;：])+(?![^\s)\]>,;])/g;
+/** What ends the name of a credential and announces its value. */
+const beforeCredential =
+  /(?:(?:passw(?:or[dt]|d)|pass(?:phrase|code)?|pwd?|pin|psk|t?otp|community(?: string)?|mnemonic|phrase|kennwort|wachtwoord|contraseña|senha|mot de passe|пароль|パスワード|密码|密钥|비밀번호)(?<!\w{2}(?:pin|pass))|(?:with|using|tried|invalid|wrong|bad|incorrect|rejected|default)(?: \w+){0,2} (?:token|secret|credentials?|(?:api|access|master|shared|licen[cs]e|signing|encryption)[ _-]?key)|(?:client|shared|signing|webhook|jwt) secret|[a-z]_(?:secret|token)|identified by|api[ _-]?key|(?:verification|recovery|backup|access|mfa|2fa) code)(?: (?:is|was|of|value|provided|given|used|supplied|set to|for(?: \w+)? \S+(?=:| is | was )))*(?:[:：]? [([<]?|(?<![ -~])[:：])$/i;
+/** What announces the value of a credential that the text has named before. */
+const beforeValue = /\b(?:got|expected|received|tried|sent|using|value|supplied|provided|given|presented):? $/i;
+/** What announces a place or a subject. */
+const beforeName = /\b(?:to|at|on|in|from|for|by|of|as|against|via) \\?["'`]?$|@["']?$/i;
+/** Kubernetes and secret stores name a Secret or one of its keys, and then say what is wrong with it. */
+const missingEntry =
+  /not found|(?:n't|not|failed to|unable to) (?:find|exist|get|read|fetch|sync)|missing|forbidden|no such|no key|required|not set|undefined|KeyError/i;
+
+/** In a text about a credential, finds the values that nothing shows to be something else. */
+export function* findPossibleCredentials(text: string): Generator<Span> {
+  if (!credentialTopic.test(text)) return;
+  const isName = (value: string, start: number): boolean => {
+    const label = getLabel(text, start);
+    if (isSelfEvident(value) || /^(?:Secrets?|secrets)$/.test(label) || value.includes('secret:')) return true;
+    if (missingEntry.test(text) && /^(?:secret|key|KeyError)$/i.test(label)) return true;
+    if (isCredentialLabel(label)) return false;
+    const isCompared = /^(?:expected|actual|got|want)$/i.test(label) && !/issuer|audience|scope|alg/i.test(text);
+    return (isDescriptiveLabel(label) && !isCompared) || beforeName.test(getTextBefore(text, start));
+  };
+  for (const { 1: value = '', indices } of quotations.flatMap((pattern) => [...text.matchAll(pattern)])) {
+    const [start, end] = indices?.[1] ?? [0, 0];
+    const isKey = /^["'] ?(?::|=>) ?["'\d{[tfn]/.test(text.slice(end, end + 6));
+    const isCredentialName = /^[A-Za-z_.-]+$/.test(value) && classifyName(value) !== 'other' && missingEntry.test(text);
+    const isSentence = isMessage(value) && !isCredentialLabel(getLabel(text, start));
+    if (!isKey && !isCredentialName && !isSentence && !isName(value.replace(/\\$/, ''), start)) yield [start, end];
+  }
+  for (const { 0: token, index } of text.matchAll(bareWord)) {
+    const value = token.replace(/[.:?]+$/, '');
+    const before = getTextBefore(text, index);
+    if (isSentenceWord(value) && !/^\d+$/.test(value)) continue;
+    if (beforeCredential.test(before) && (!isSelfEvident(value) || /^\d{4,}$/.test(value)))
+      yield [index, index + value.length + measurePhrase(text.slice(index + value.length))];
+    else if (
+      isLoginPair(value, before) ||
+      (!isName(value, index) && (hasCredentialForm(value, before) || isEchoed(text, value, index)))
+    )
+      yield [index + (/^[\w.-]+[:/]/.exec(value)?.[0].length ?? 0), index + value.length];
+  }
+}
+
+/** Whether a word stands where an error repeats what it has refused: alone after a colon, or as the subject. */
+function isEchoed(text: string, value: string, index: number): boolean {
+  if (value.length < 6 || /[:/]/.test(value) || isMessage(value) || missingEntry.test(text)) return false;
+  const [before, after] = [getTextBefore(text, index), text.slice(index + value.length)];
+  if (before.endsWith(': ')) return /^(?:\.?$|[,;)]| !=| \()/.test(after);
+  return /\b(?:key|secret|token) $/.test(before) && /^ (?:is|was|has|does) /.test(after) && !value.includes('-');
+}
+
+/** Returns the length of the words that continue a passphrase. */
+function measurePhrase(rest: string): number {
+  const words = /^(?: [\p{L}\d]+(?![^\s,;.)])){1,24}/u.exec(rest)?.[0].split(' ') ?? [];
+  const end = words.findIndex((word) => isSentenceWord(word));
+  return words.slice(0, end < 0 ? undefined : end).join(' ').length;
+}
+
+/** Whether a value is a user and a password, as in `credentials admin/blueberry`. */
+const isLoginPair = (value: string, before: string): boolean =>
+  /^[\w.-]+[:/][^\s:/]{5,}$/.test(value) &&
+  !isSelfEvident(value) &&
+  !value.includes('secret:') &&
+  /\b(?:credentials?|creds|auth|log ?in|with|using|as|(?:failed|rejected|refused|denied) for(?: user)?):? \(?$/i.test(
+    before,
+  );
+
+/** Whether a word is compared as a value, or has a number or a symbol that no technical term explains. */
+function hasCredentialForm(value: string, before: string): boolean {
+  if (value.length < 6 || /[:/.]/.test(value)) return false;
+  if (beforeValue.test(before)) return !/^[A-Z\d-]+$/.test(withoutTerms(value));
+  const word = withoutTerms(value);
+  // Many programs and libraries have a name that ends in one digit.
+  const form = before.endsWith(': ') ? /[a-z]{2}[\d!#$%*]/ : /[a-z]{2}(?:\d\d|-\d{4}|\d?[!#$%*])|[a-z]\d[a-z]/;
+  return form.test(word);
+}

@@ -1,0 +1,18 @@
+import { mergeSpans, replaceSpans } from '../../../text/spans.ts';
+import { findArguments, findFieldValues, findItems } from './payloads.ts';
+import { findOpaqueValues, findPossibleCredentials } from './values.ts';
+
+const finders = [findFieldValues, findItems, findArguments, findOpaqueValues, findPossibleCredentials];
+
+/**
+ * Replaces the data in a line of text with ellipses, and keeps what states the failure.
+ *
+ * Masking hides what it recognizes as a secret, and no list of forms is complete. A message leaves Mendgate's access
+ * control, so it keeps a value only if its form, its label or its place in the sentence shows that it is evidence.
+ *
+ * @param line - Redacted text of at most a few thousand characters.
+ */
+export function withholdData(line: string): string {
+  const spans = finders.flatMap((find) => [...find(line)]).filter(([start, end]) => start < end);
+  return replaceSpans(line, mergeSpans(spans), () => '…');
+}
