@@ -3,8 +3,8 @@
 import { shortenAround } from '../../text/excerpt.ts';
 import { sanitizeLine, truncateText } from '../../text/text.ts';
 import type { Entry } from '../../views/decision/section.ts';
+import { withholdData } from '../platform/common/disclosure/withhold.ts';
 import { redactText } from '../platform/common/redaction.ts';
-import { withholdData } from './disclosure/withhold.ts';
 
 const maxShortLength = 400;
 /** The length to which `sanitizeLong` and `sanitizeVerbatim` shorten a text. */

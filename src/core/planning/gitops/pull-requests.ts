@@ -3,10 +3,12 @@ import type { PlannedPullRequest, RenderedEffect, SourceEdit } from '../../../co
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { listAllSteps } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
+import { shortenAround } from '../../../text/excerpt.ts';
 import { addPeriod, joinSentences, sanitizeLine, truncateText } from '../../../text/text.ts';
 import { formatCitedLine } from '../../../views/diagnosis/evidence.ts';
 import { formatEffect } from '../../../views/gitops/source.ts';
 import { opinionLabel } from '../../../views/llm/opinion.ts';
+import { withholdData } from '../../platform/common/disclosure/withhold.ts';
 import { runTask } from '../../platform/common/parser-task.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { GitRepository, PullRequest } from '../../platform/ports/git.ts';
@@ -129,7 +131,8 @@ export async function withdrawPullRequest(job: PullRequestJob): Promise<PullRequ
   return found?.state === 'open' ? job.git.closePullRequest(found.number) : found;
 }
 
-const toSafeLine = (text: string): string => truncateText(redactText(sanitizeLine(text)), 1000);
+const toSafeLine = (text: string): string => shortenAround(redactText(sanitizeLine(text)), 1000);
+const toEvidenceLine = (text: string): string => withholdData(toSafeLine(text));
 
 /** Cluster text goes in a code block, so that it cannot mention users or run commands such as `/merge`. */
 const quote = (lines: readonly string[]): string =>
@@ -152,12 +155,12 @@ function describePullRequest(
     '## Cause and fix',
     quote([
       `Cluster: ${cluster}`,
-      plan.origin === 'llm' ? `${plan.rootCause} (${opinionLabel})` : plan.rootCause,
+      toEvidenceLine(plan.origin === 'llm' ? `${plan.rootCause} (${opinionLabel})` : plan.rootCause),
       joinSentences(addPeriod(plan.title), plan.solution, ...(plan.otherFaults ?? [])),
       ...(plan.warnings ?? []).map(({ message }) => message),
     ]),
     '## Evidence',
-    quote(plan.evidence.slice(0, 20).map((line) => `${line.from}: ${formatCitedLine(line)}`)),
+    quote(plan.evidence.slice(0, 20).map((line) => `${line.from}: ${toEvidenceLine(formatCitedLine(line))}`)),
   ];
   return [
     `The approved fix for Mendgate incident \`${incident}\`. ${purpose}`,

@@ -85,7 +85,7 @@ const candidates: readonly SecretPattern[] = [
   ],
   // The commands with which clients of Redis and of mail servers sign in
   [
-    /\bAUTH(?: PLAIN| LOGIN)?["',]{0,2} ["']?(?!<|PLAIN|LOGIN|CRAM-|X?OAUTH|NTLM|GSSAPI)([^\s"',;)\]]{4,200}(?: [^\s"',;)\]]{1,200}(?=$|["']))?)/dgm,
+    /\bAUTH(?: PLAIN| LOGIN)?["',]{0,2} ["']?(?!<|PLAIN|LOGIN|CRAM-|X?OAUTH|NTLM|GSSAPI)([^\s"',;)\]]{4,200}(?: [^\s"',;)\]]{1,200}(?=$|["']| failed| rejected))?)/dgm,
     (value) => !isReference(value) && !isSentenceWord(value.split(' ')[0] ?? ''),
   ],
   // An ID that a sentence calls a credential, as in "Invalid API key provided: …"

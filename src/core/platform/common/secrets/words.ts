@@ -4,7 +4,7 @@ import { isCommonErrorWord } from '../../../../text/text.ts';
 
 /** Technical terms that contain digits. */
 const termPattern =
-  /x(?:m[nsx]|ss)\d{1,10}[kmg]?|sha\d{1,3}|md5|(?:aes|rsa|[ehr]s)\d{3,4}|crc32|base\d\d|utf\d\d?(?:mb\d)?|(?:u?int|float)\d\d?|x509|x86|(?:amd|arm|aarch|win)\d\d|(?:ipv?|inet|tcp|udp)[46]|http\d\d?|(?:tls|ssl)v?\d\d?|oauth2|route53|ec2|s3|g1|h2|c3p0|k[38]s|4j2?|i18n|l10n|e2e|pkcs\d\d?|iso\d{4}|rfc\d{3,4}|v\d\d?(?:(?:alpha|beta)\d)?/gi;
+  /x(?:m[nsx]|ss)\d{1,10}[kmg]?|sha\d{1,3}|md5|argon2(?:id?|d)?|pbkdf2|(?:ed|x)25519|secp\d{3}[kr]1|(?:aes|rsa|[ehr]s)\d{3,4}|crc32|base\d\d|utf\d\d?(?:mb\d)?|(?:u?int|float)\d\d?|x509|x86|(?:amd|arm|aarch|win)\d\d|(?:ipv?|inet|tcp|udp)[46]|http\d\d?|(?:tls|ssl)v?\d\d?|oauth2|route53|ec2|s3|g1|h2|c3p0|k[38]s|4j2?|i18n|l10n|e2e|pkcs\d\d?|iso\d{4}|rfc\d{3,4}|v\d\d?(?:(?:alpha|beta)\d)?/gi;
 
 /** Shorter terms also occur by chance, and where a digit replaces a letter, as `s3` does in `s3cret`. */
 const minDistinctTerm = 4;
@@ -86,7 +86,7 @@ const sentenceWords = new Set(
   `a an the this that it its and or but if as at by for from in into of on to via with without after before since until
   while when because than then so too only also still yet again all any both either each one more less are be been were
   do does did don doesn didn isn wasn can may will would should have had you your we please try check see set use run
-  found given sent got bad wrong weak short long old new stale blank absent present valid ok exist exists
+  found given sent got bad wrong weak short long old new stale blank absent present valid corrupt full busy down ok exist exists
   match matches contain contains need needs requires expires fails differs exceeds lacks seems looks appears
   reset change update refresh fetch load parse verify retry exit abort grant login auth hash length size limit format
   type name file path header policy rules check prompt input entry store cache vault manager provider server service

@@ -1,4 +1,4 @@
-import { mergeSpans, replaceSpans } from '../../../text/spans.ts';
+import { mergeSpans, replaceSpans } from '../../../../text/spans.ts';
 import { findArguments, findFieldValues, findItems } from './payloads.ts';
 import { findOpaqueValues, findPossibleCredentials } from './values.ts';
 

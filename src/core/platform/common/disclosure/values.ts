@@ -1,11 +1,11 @@
 // Finds single values in a sentence that a reader does not need, and that could be a credential.
 
-import type { Span } from '../../../text/spans.ts';
-import { blankIgnoredText } from '../../platform/common/secrets/find-secrets.ts';
-import { findUnknownValues } from '../../platform/common/secrets/forms.ts';
-import { classifyName } from '../../platform/common/secrets/names.ts';
-import { blankPublicForms } from '../../platform/common/secrets/standard-forms.ts';
-import { isOptionName, isSentenceWord, withoutTerms } from '../../platform/common/secrets/words.ts';
+import type { Span } from '../../../../text/spans.ts';
+import { blankIgnoredText } from '../secrets/find-secrets.ts';
+import { findUnknownValues } from '../secrets/forms.ts';
+import { classifyName } from '../secrets/names.ts';
+import { blankPublicForms } from '../secrets/standard-forms.ts';
+import { isOptionName, isSentenceWord, withoutTerms } from '../secrets/words.ts';
 import { credentialTopic, isCredentialLabel, isDescriptiveLabel, isMessage, isSelfEvident } from './vocabulary.ts';
 
 const getTextBefore = (text: string, index: number): string => text.slice(Math.max(0, index - 100), index);
@@ -21,7 +21,7 @@ const publicIdentifiers = [
   // An incident, an abbreviated commit, a memory address, a code of an error or a resource of a cloud provider
   /^(?:01[\dA-HJKMNP-TV-Z]{14,24}|[\da-f]{7,12}|0x[\da-f]+|[A-Z]{1,8}-?\d{3,8}|(?:i|vol|sg|subnet|vpc|eni|ami|snap|pvc|fs)-[\da-f-]+)$/,
   // A pod, a member of a class, a file, a host, or a version
-  /^[a-z][a-z\d-]*-[b-df-hj-np-tv-z\d]{5}$|^[\w$.]+(?:Error|Exception)\w*$|^[\w$-]+(?:\.[\w$-]+)*\.[A-Za-z][A-Za-z_$]+$|^v?\d+\.\d+[\w.+-]*$/,
+  /^[a-z][a-z\d-]*-[b-df-hj-np-tv-z\d]{5}$|^[\w$.]+(?:Error|Exception)\w*$|^[\w$-]+(?:\.[\w$-]+)*\.[A-Za-z][A-Za-z_$]+$|^(?:@?[a-z-]+@)?v?\d+\.\d+[\w.+-]*$/,
   // A name with a number or a date, such as that of a migration
   /^(?:[A-Za-z]*\d*_+)+[A-Za-z]+$|^\d+-[A-Za-z-]+$/,
 ];
@@ -51,7 +51,7 @@ const quotations = [
 const bareWord = /(?<=^|[\s([<=：]|[^ -~]:)(?:(?![^ -~]:)[^\s"'`=(){}[\]<>,;：])+(?![^\s)\]>,;])/g;
 /** What ends the name of a credential and announces its value. */
 const beforeCredential =
-  /(?:(?:passw(?:or[dt]|d)|pass(?:phrase|code)?|pwd?|pin|psk|t?otp|community(?: string)?|mnemonic|phrase|kennwort|wachtwoord|contraseña|senha|mot de passe|пароль|パスワード|密码|密钥|비밀번호)(?<!\w{2}(?:pin|pass))|(?:with|using|tried|invalid|wrong|bad|incorrect|rejected|default)(?: \w+){0,2} (?:token|secret|credentials?|(?:api|access|master|shared|licen[cs]e|signing|encryption)[ _-]?key)|(?:client|shared|signing|webhook|jwt) secret|[a-z]_(?:secret|token)|identified by|api[ _-]?key|(?:verification|recovery|backup|access|mfa|2fa) code)(?: (?:is|was|of|value|provided|given|used|supplied|set to|for(?: \w+)? \S+(?=:| is | was )))*(?:[:：]? [([<]?|(?<![ -~])[:：])$/i;
+  /(?:(?:passw(?:or[dt]|d)|pass(?:phrase|code)?|pwd?|pin|psk|t?otp|community(?: string)?|mnemonic|phrase|kennwort|wachtwoord|contraseña|senha|mot de passe|пароль|パスワード|密码|密钥|비밀번호)(?<!\w{2}(?:pin|pass))|(?:with|using|tried|invalid|wrong|bad|incorrect|rejected|default)(?: \w+){0,2} (?:token|secret|credentials?|(?:api|access|master|shared|licen[cs]e|signing|encryption)[ _-]?key)|(?:recovery|unseal) key|(?:client|shared|signing|webhook|jwt) secret|[a-z]_(?:secret|token)|identified by|api[ _-]?key|(?:verification|recovery|backup|access|mfa|2fa) code)(?: (?:is|was|of|value|provided|given|used|supplied|has been|(?:set|reset|changed) to|for(?: \w+)? \S+(?=:| is | was )))*(?:[:：]? [([<]?|(?<![ -~])[:：])$/i;
 /** What announces the value of a credential that the text has named before. */
 const beforeValue = /\b(?:got|expected|received|tried|sent|using|value|supplied|provided|given|presented):? $/i;
 /** What announces a place or a subject. */
@@ -75,7 +75,10 @@ export function* findPossibleCredentials(text: string): Generator<Span> {
     const [start, end] = indices?.[1] ?? [0, 0];
     const isKey = /^["'] ?(?::|=>) ?["'\d{[tfn]/.test(text.slice(end, end + 6));
     const isCredentialName = /^[A-Za-z_.-]+$/.test(value) && classifyName(value) !== 'other' && missingEntry.test(text);
-    const isSentence = isMessage(value) && !isCredentialLabel(getLabel(text, start));
+    const isSentence =
+      isMessage(value) &&
+      !isCredentialLabel(getLabel(text, start)) &&
+      !beforeCredential.test(getTextBefore(text, start - 1));
     if (!isKey && !isCredentialName && !isSentence && !isName(value.replace(/\\$/, ''), start)) yield [start, end];
   }
   for (const { 0: token, index } of text.matchAll(bareWord)) {

@@ -1,8 +1,8 @@
 // Tells the names and values that describe a failure from those that are only data.
 
-import { isCommonErrorWord } from '../../../text/text.ts';
-import { classifyName, toSnakeCase } from '../../platform/common/secrets/names.ts';
-import { isSentenceWord } from '../../platform/common/secrets/words.ts';
+import { isCommonErrorWord } from '../../../../text/text.ts';
+import { classifyName, toSnakeCase } from '../secrets/names.ts';
+import { isSentenceWord } from '../secrets/words.ts';
 
 const toSet = (words: string): ReadonlySet<string> => new Set(words.split(/\s+/));
 
@@ -27,6 +27,7 @@ const descriptiveLabels = toSet(`level lvl severity logger caller source src com
   kid storage store cache gateway proxy vendor sku product category plan tier variant language lang country platform arch
   os runtime dialect codec compression transport listener sink exporter processor pipeline workflow step check probe
   metric entity record document sequence view procedure trigger extension dependency site network dns cipher outcome
+  helper segment alias claim grant authority backup snapshot symbol enum struct bean
   current previous next available allowed supported`);
 
 const getLastWord = (label: string): string =>
@@ -57,13 +58,13 @@ export const isMessage = (value: string): boolean =>
 
 /** Matches a text that is about a credential, and in which any value can therefore be one. */
 export const credentialTopic: RegExp =
-  /passw|pass_?(?:phrase|code)|\b(?:pwd?|pass|pin|t?otp|psk|seed|mnemonic|hmac|creds?|log ?(?:in|on)|sign[ -]?in|bind|community|sasl|unseal)\b|_(?:pass|pwd?|key)\b|secret(?!:)|credential|(?<!unexpected )token|\bauth(?:\b|enticat)|unauthori[sz]ed|(?:api|access|licen[cs]e|master|signing|encryption|private|shared|account)[ _-]?key|(?:verification|recovery|backup|access|mfa|2fa) code|identified by|\baes\b|decrypt|keystore|signature|cookie|kennwort|wachtwoord|contraseña|senha|mot de passe|пароль|パスワード|密码|密钥|비밀번호/i;
+  /passw|pass_?(?:phrase|code)|\b(?:pwd?|pass|pin|t?otp|psk|seed|mnemonic|hmac|creds?|log ?(?:in|on)|sign[ -]?in|bind|community|sasl|unseal|salt|401|connect (?:using|with))\b|_(?:pass|pwd?|key)\b|secret(?!:)|credential|(?<!unexpected )token|\bauth(?:\b|enticat)|unauthori[sz]ed|(?:api|access|licen[cs]e|master|signing|encryption|private|shared|account|recovery)[ _-]?key|(?:verification|recovery|backup|access|mfa|2fa) code|identified by|\baes\b|decrypt|keystore|signature|cookie|kennwort|wachtwoord|contraseña|senha|mot de passe|пароль|パスワード|密码|密钥|비밀번호/i;
 
 const selfEvidentForms = [
   // A switch, a missing value, or what is left of a masked one
   /^(?:|true|false|yes|no|on|off|null|nil|none|undefined|nan|<\w+>|\$\{[\w.-]+\}|…|\*+|secret:\w{8})$/i,
   // A small number, a quantity, a version, an address or a time
-  /^[-+v]?(?:\d{1,5}|\d+(?:[.:,/T-]\d+)+Z?|(?:[\d.]+ ?(?:[nµumkKMGT]?i?[sBb]?|[hd%])(?<!\d)){1,3})$/,
+  /^[-+v]?(?:\d{1,5}|\d{1,9}(?:[.:,]\d{1,9}|[/T-]\d{1,4})+Z?|(?:[\d.]+ ?(?:[nµumkKMGT]?i?[sBb]?|[hd%])(?<!\d)){1,3})$/,
   // A path, a URL, an ARN, a host or a file
   /^(?:[.~]{0,2}\/|[a-z][\w+:]*(?::|\[:\])\/\/|arn:)\S*$|^[\w.-]+:\d{2,5}$|^[\w/-]+(?:\.[\w-]+)*\.[a-z]{2,8}$/,
   // An option, a variable, an error code or a class

@@ -1,7 +1,7 @@
 // Finds the data that a program has printed beside its error: fields, arguments and the items of structures.
 
-import type { Span } from '../../../text/spans.ts';
-import { isSentenceWord } from '../../platform/common/secrets/words.ts';
+import type { Span } from '../../../../text/spans.ts';
+import { isSentenceWord } from '../secrets/words.ts';
 import {
   credentialTopic,
   isCredentialLabel,
