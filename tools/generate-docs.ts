@@ -23,7 +23,7 @@ import { buildRunbookJsonSchema } from '../src/contracts/runbooks/definition.ts'
 import { actions } from '../src/core/actions/registry.ts';
 import { workloadKinds } from '../src/core/evidence/cluster/workloads/kinds.ts';
 import { type Lifetime, lifetimes } from '../src/core/incidents/retention/lifetimes.ts';
-import { buildTicketJsonSchema } from '../src/core/knowledge/formats/tickets.ts';
+import { buildTicketJsonSchema } from '../src/core/knowledge/formats/ticket-columns.ts';
 import { listKnownCauses } from '../src/core/planning/cause-catalog.ts';
 import { metricCatalog, metricPrefix } from '../src/shared/deployment/metrics.ts';
 import { settingDescriptions } from '../src/views/config/settings.ts';

@@ -1,7 +1,9 @@
 import { useInfiniteQuery, useQuery } from '@tanstack/react-query';
 import type { DocumentType, KnowledgeDocument } from '../../src/contracts/knowledge/document.ts';
+import type { KnowledgeFile } from '../../src/contracts/knowledge/file.ts';
 import { isJobFinished } from '../../src/contracts/knowledge/ingestion.ts';
 import type { SearchRequest } from '../../src/contracts/knowledge/search.ts';
+import { mergeFiles } from '../../src/shared/knowledge/files.ts';
 import { api } from './client.ts';
 import { buildPagedQuery, listItems, queryKeys } from './queries.ts';
 
@@ -14,6 +16,17 @@ export const useDocuments = (type: DocumentType | undefined, isRemoving: (docume
     queryKey: queryKeys.knowledge('documents', type),
     staleTime: 0,
     refetchInterval: ({ state }) => listItems(state.data).some(isRemoving) && progressIntervalMs,
+  });
+
+/** Lists all uploaded files. Polls while one whose removal is queued is still listed. */
+export const useKnowledgeFiles = (isRemoving?: (file: KnowledgeFile) => boolean) =>
+  useQuery({
+    queryKey: queryKeys.knowledge('files'),
+    queryFn: async ({ signal }) => mergeFiles(await api.listAll('list-knowledge-files', { signal })),
+    staleTime: 0,
+    // The server reads every document for this list.
+    ...withoutBackgroundRefetch,
+    refetchInterval: ({ state }) => isRemoving !== undefined && !!state.data?.some(isRemoving) && progressIntervalMs,
   });
 
 /** Queries a document without its text. */

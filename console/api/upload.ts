@@ -9,7 +9,7 @@ import {
 import { api, toApiError } from './client.ts';
 
 /** What the user chooses for all files of an upload. */
-export type UploadOptions = Pick<UploadedFile, 'type' | 'project' | 'keepExisting'>;
+export type UploadOptions = Pick<UploadedFile, 'type' | 'project' | 'keepExisting' | 'keyColumn' | 'source'>;
 
 /** Receives the progress and results of an upload. */
 export interface UploadListener {

@@ -4,12 +4,14 @@ import Tabs from '@cloudscape-design/components/tabs';
 import type { ReactNode } from 'react';
 import { useLocation, useParams } from 'wouter';
 import { DocumentsTab } from './documents-tab.tsx';
+import { FilesTab, MisreadFilesAlert } from './files-tab.tsx';
 import { SearchTab } from './search-tab.tsx';
 import { UploadTab } from './upload-tab.tsx';
 
 const tabs = [
   { id: 'search', label: 'Search', content: <SearchTab /> },
   { id: 'documents', label: 'Documents', content: <DocumentsTab /> },
+  { id: 'files', label: 'Files', content: <FilesTab /> },
   // Stays mounted, so that the progress of an upload survives a change of tab.
   { id: 'upload', label: 'Upload', content: <UploadTab />, contentRenderStrategy: 'lazy' },
 ] as const;
@@ -23,6 +25,7 @@ export function KnowledgePage(): ReactNode {
       <Header variant="h1" description="Your runbooks, tickets, chats and past incidents. Triage and plans cite them.">
         Knowledge
       </Header>
+      <MisreadFilesAlert />
       <Tabs
         ariaLabel="Knowledge"
         tabs={tabs}

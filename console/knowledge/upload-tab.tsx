@@ -2,20 +2,23 @@ import Alert from '@cloudscape-design/components/alert';
 import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
 import Checkbox from '@cloudscape-design/components/checkbox';
+import ExpandableSection from '@cloudscape-design/components/expandable-section';
 import FileDropzone from '@cloudscape-design/components/file-dropzone';
 import FileInput from '@cloudscape-design/components/file-input';
 import FormField from '@cloudscape-design/components/form-field';
+import Input from '@cloudscape-design/components/input';
 import ProgressBar from '@cloudscape-design/components/progress-bar';
 import Select from '@cloudscape-design/components/select';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
-import { useMutation } from '@tanstack/react-query';
-import { type ReactNode, useState } from 'react';
+import { useMutation, useQueryClient } from '@tanstack/react-query';
+import { type ReactNode, useEffect, useState } from 'react';
 import type { DocumentType } from '../../src/contracts/knowledge/document.ts';
+import { isJobFinished } from '../../src/contracts/knowledge/ingestion.ts';
 import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
 import { api } from '../api/client.ts';
 import { useEmbeddingStatus, useKnowledgeJobs } from '../api/knowledge.ts';
-import { listItems } from '../api/queries.ts';
+import { listItems, queryKeys } from '../api/queries.ts';
 import { useProjects } from '../api/tenancy.ts';
 import { type UploadOptions, uploadFiles } from '../api/upload.ts';
 import { useNotifications } from '../app/notifications.tsx';
@@ -33,6 +36,11 @@ export function UploadTab(): ReactNode {
   const me = useCurrentUser();
   const [started, setStarted] = useState<readonly string[]>([]);
   const jobs = useKnowledgeJobs(started);
+  const queryClient = useQueryClient();
+  const finished = listItems(jobs.data).filter((job) => started.includes(job.id) && isJobFinished(job)).length;
+  useEffect(() => {
+    if (finished > 0) void queryClient.invalidateQueries({ queryKey: queryKeys.knowledge('files') });
+  }, [finished, queryClient]);
   const onJob = (id: string) => {
     setStarted((ids) => [...ids, id]);
     void jobs.refetch();
@@ -62,6 +70,8 @@ function UploadForm({ onJob }: { onJob(id: string): void }): ReactNode {
   const [project, setProject] = useState<string>();
   // A browser does not reveal a file's folder, so two unrelated files can have the same path.
   const [keepExisting, setKeepExisting] = useState(true);
+  const [keyColumn, setKeyColumn] = useState('');
+  const [tracker, setTracker] = useState('');
   const [progress, setProgress] = useState({ path: '', fraction: 0 });
   const [skipped, setSkipped] = useState<readonly string[]>([]);
   const upload = useMutation({
@@ -79,7 +89,14 @@ function UploadForm({ onJob }: { onJob(id: string): void }): ReactNode {
     onError: (error) => notifyError('The upload failed. Add the files again', error),
   });
   const add = ({ detail }: { detail: { value: File[] } }) =>
-    upload.mutate({ files: detail.value, type, project, keepExisting });
+    upload.mutate({
+      files: detail.value,
+      type,
+      project,
+      keepExisting,
+      keyColumn: keyColumn.trim() || undefined,
+      source: tracker.trim() || undefined,
+    });
   return (
     <SpaceBetween size="m">
       <div className="mg-field-narrow">
@@ -89,6 +106,19 @@ function UploadForm({ onJob }: { onJob(id: string): void }): ReactNode {
       <Checkbox checked={!keepExisting} onChange={({ detail }) => setKeepExisting(!detail.checked)}>
         Replace earlier files with the same name
       </Checkbox>
+      <ExpandableSection headerText="Options for ticket exports">
+        <SpaceBetween size="s">
+          <FormField label="Key column" description="The column with the tickets' keys. Usual names are detected.">
+            <Input value={keyColumn} onChange={({ detail }) => setKeyColumn(detail.value)} />
+          </FormField>
+          <FormField
+            label="Tracker"
+            description="If two trackers use the same keys, give each a name, and use it for all its exports."
+          >
+            <Input value={tracker} onChange={({ detail }) => setTracker(detail.value)} />
+          </FormField>
+        </SpaceBetween>
+      </ExpandableSection>
       <FileDropzone onChange={add}>
         <SpaceBetween size="xs" alignItems="center">
           <Box variant="strong">Drop files here</Box>

@@ -12,6 +12,8 @@ import { type EmbeddingStatus, FileOptions } from '../../contracts/knowledge/ing
 import { SearchRequest, type SearchResult } from '../../contracts/knowledge/search.ts';
 import { addFiles, findFiles, type KnowledgeClient } from '../../runtime/local/knowledge-client.ts';
 import type { RequestQuery } from '../../shared/api/client.ts';
+import { getFileKey, mergeFiles } from '../../shared/knowledge/files.ts';
+import { describeDefects, describeMisreadFiles } from '../../views/knowledge/files.ts';
 import { withKnowledge } from '../client/knowledge.ts';
 import { defineCommand } from '../define-command.ts';
 import { collectValues } from '../options.ts';
@@ -33,7 +35,7 @@ interface LabelOptions {
   metadata?: string[];
 }
 
-type AddOptions = LabelOptions & { parser?: string; title?: string; wait: boolean };
+type AddOptions = LabelOptions & { parser?: string; title?: string; keyColumn?: string; wait: boolean };
 
 /** Table layout takes quadratic time. */
 const maxTableRows = 1000;
@@ -54,7 +56,8 @@ export const knowledgeCommand = defineCommand({
         typeOption('Document type (default: detected)'),
         new Option('--parser <format>', 'File format (default: detected)').choices(FileFormat.options),
         new Option('--title <title>', 'Document title (default: detected)'),
-        new Option('--source <name>', 'System that the files came from'),
+        new Option('--source <name>', 'System that the files came from. It separates trackers that use the same keys'),
+        new Option('--key-column <name>', "Column of a CSV file that has the tickets' keys (default: detected)"),
         new Option('--project <name>', 'Project that owns the documents (default: shared with all projects)'),
         new Option('--metadata <key=value>', 'Label to filter by (repeatable)').argParser(collectValues),
         noWaitOption,
@@ -111,7 +114,10 @@ export const knowledgeCommand = defineCommand({
       ],
       examples: ['knowledge list --type runbook'],
       async run(session, filter: RequestQuery<'list-knowledge-documents'>) {
-        const items = await withKnowledge(session, 'read', (client) => listDocuments(client, filter));
+        const items = await withKnowledge(session, 'read', async (client) => {
+          await warnOfMisreadFiles(client, session);
+          return listDocuments(client, filter);
+        });
         items.sort((a, b) => a.path.localeCompare(b.path));
         return { items, cursor: null };
       },
@@ -128,24 +134,37 @@ export const knowledgeCommand = defineCommand({
       },
     }),
     defineCommand({
+      usage: 'files',
+      description: 'List the files that were added, and say which ones an earlier version may have misread',
+      examples: ['knowledge files'],
+      run: async (session) => ({ items: await withKnowledge(session, 'read', listFiles), cursor: null }),
+      print({ items }) {
+        if (items.length === 0) return printLine('No files found.');
+        printTable(
+          ['PATH', 'PROJECT', 'DOCUMENTS', 'NOTE'],
+          items
+            .toSorted((a, b) => b.defects.length - a.defects.length)
+            .slice(0, maxTableRows)
+            .map((file) => [file.path, file.project ?? '', String(file.documents), describeDefects(file)]),
+        );
+        if (items.length > maxTableRows)
+          printStderr(`Showing ${maxTableRows} of ${items.length} files. Use --format json.`);
+        const notice = describeMisreadFiles(items);
+        if (notice !== undefined) printStderr(notice);
+      },
+    }),
+    defineCommand({
       usage: 'remove <documents...>',
-      description: 'Remove documents by ID, file or folder',
+      description: 'Remove documents by ID, file or folder. A ticket stays while another file has it',
       examples: ['knowledge remove runbooks/cart.md', 'knowledge remove examples/knowledge'],
       run: ({ args: { documents: names }, ...session }) =>
         withKnowledge(session, 'write', async (client) => {
-          const documents = await listDocuments(client);
-          const items = documents.filter((document) => names.some((name) => isSelectedBy(document, name)));
-          const unknown = names.find((name) => !items.some((document) => isSelectedBy(document, name)));
-          if (unknown !== undefined)
-            throw new MendgateError(
-              'NotFound',
-              `no document matches ${unknown}`,
-              `Nothing was removed. Use an ID or path from \`${session.commandPrefix} knowledge list\`.`,
-            );
-          for (const { id } of items) await client.call('remove-knowledge-document', { params: { document: id } });
-          for (const document of items) {
-            await waitForRemoval(client, document);
-            if (session.format === 'table') printLine(`removed  ${document.path}`);
+          const items = await remove(client, names, session.commandPrefix);
+          if (session.format === 'table') {
+            for (const { path } of items.slice(0, maxTableRows)) printLine(`removed  ${path}`);
+            if (items.length > maxTableRows) printLine(`and ${items.length - maxTableRows} more documents`);
+            if (items.length === 0)
+              printLine('Removed the file. Its tickets stay, because other files also have them.');
           }
           return session.format === 'json' ? { items, cursor: null } : undefined;
         }),
@@ -252,6 +271,7 @@ async function add(session: Session, paths: string[], { parser, wait, metadata, 
     const items = await addFiles(client, files, options, bar.show).finally(bar.end);
     if (items.some((item) => item.errorCount > 0)) process.exitCode = 1;
     if (session.format === 'table') printFileResults(items);
+    await warnOfMisreadFiles(client, session);
     const embeddings = wait ? await waitForEmbeddings(client) : await client.call('get-knowledge-embeddings');
     if (embeddings.status === 'failed')
       printStderr(
@@ -287,24 +307,66 @@ async function searchEachLine(search: (text: string) => Promise<SearchResult>): 
 const listDocuments = (client: KnowledgeClient, filter: RequestQuery<'list-knowledge-documents'> = {}) =>
   client.listAll('list-knowledge-documents', { query: { ...filter, limit: pageSize } });
 
-/** Whether a name is a document's ID or path, or the file or folder that contains it. */
-function isSelectedBy({ id, path }: KnowledgeDocument, name: string): boolean {
+const listFiles = async (client: KnowledgeClient) => mergeFiles(await client.listAll('list-knowledge-files', {}));
+
+async function warnOfMisreadFiles(client: KnowledgeClient, { commandPrefix }: Session): Promise<void> {
+  const notice = describeMisreadFiles(await listFiles(client));
+  if (notice !== undefined) printStderr(`Warning: ${notice} For details, run \`${commandPrefix} knowledge files\`.`);
+}
+
+/** Whether a name is an ID or a path, or the file or folder that contains the path. */
+function isSelectedBy({ id, path }: { id?: string; path: string }, name: string): boolean {
   const parent = posix.normalize(name).replace(/(?<=.)\/$/, '');
   return id === name || path === name || `${path}/`.startsWith(`${parent}/`) || path.startsWith(`${parent}#`);
 }
 
-async function waitForRemoval(client: KnowledgeClient, { id, path }: KnowledgeDocument): Promise<void> {
-  const timeout = AbortSignal.timeout(300_000);
-  while (!timeout.aborted) {
-    try {
-      await client.call('get-knowledge-document', { params: { document: id } });
-    } catch (error) {
-      if (toMendgateError(error).code === 'NotFound') return;
-      throw error;
-    }
-    await client.wait('ingestion');
+/** Removes the files that the names select, and the documents that the other names select. Returns what is gone. */
+async function remove(client: KnowledgeClient, names: string[], commandPrefix: string): Promise<KnowledgeDocument[]> {
+  const files = (await listFiles(client)).filter((file) => names.some((name) => isSelectedBy(file, name)));
+  const otherNames = names.filter((name) => !files.some((file) => isSelectedBy(file, name)));
+  const before = await listDocuments(client);
+  const documents = before.filter((document) => otherNames.some((name) => isSelectedBy(document, name)));
+  const unknown = otherNames.find((name) => !documents.some((document) => isSelectedBy(document, name)));
+  if (unknown !== undefined)
+    throw new MendgateError(
+      'NotFound',
+      `no document matches ${unknown}`,
+      `Nothing was removed. Use an ID or path from \`${commandPrefix} knowledge list\`.`,
+    );
+  for (const { id } of documents) await client.call('remove-knowledge-document', { params: { document: id } });
+  for (const { id, path } of documents) await waitForRemoval(client, path, () => countDocument(client, id));
+  for (const { path, project } of files) {
+    await client.call('remove-knowledge-file', { body: { path, project } });
   }
-  throw new MendgateError('Unavailable', `${path} has not been removed yet`, 'Check the server log, then retry.');
+  const keys = new Set(files.map(getFileKey));
+  await waitForRemoval(client, names.join(', '), async () =>
+    (await listFiles(client)).reduce((sum, file) => sum + (keys.has(getFileKey(file)) ? file.documents : 0), 0),
+  );
+  const remaining = new Set((await listDocuments(client)).map(({ id }) => id));
+  return before.filter(({ id }) => !remaining.has(id));
+}
+
+async function countDocument(client: KnowledgeClient, id: string): Promise<number> {
+  try {
+    await client.call('get-knowledge-document', { params: { document: id } });
+    return 1;
+  } catch (error) {
+    if (toMendgateError(error).code === 'NotFound') return 0;
+    throw error;
+  }
+}
+
+/** Waits until no document is left. It gives up after five minutes without progress. */
+async function waitForRemoval(client: KnowledgeClient, name: string, count: () => Promise<number>): Promise<void> {
+  let timeout = AbortSignal.timeout(300_000);
+  for (let left = await count(); left > 0;) {
+    if (timeout.aborted)
+      throw new MendgateError('Unavailable', `${name} has not been removed yet`, 'Check the server log, then retry.');
+    await client.wait('ingestion');
+    const previous = left;
+    left = await count();
+    if (left < previous) timeout = AbortSignal.timeout(300_000);
+  }
 }
 
 /** A failed export leaves the previous one intact. */

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import { DocumentType, KnowledgeDocument } from '../knowledge/document.ts';
+import { FileRef, KnowledgeFile } from '../knowledge/file.ts';
 import { GraphQuery, KnowledgeGraph } from '../knowledge/graph.ts';
 import {
   DocumentChunk,
@@ -54,6 +55,9 @@ const ChunkQuery = PageQuery.extend({ include: z.literal('embeddings').optional(
 export const DocumentList = pageSchema(KnowledgeDocument);
 export type DocumentList = z.infer<typeof DocumentList>;
 nameSchema({ DocumentList }, 'A page of documents.');
+export const KnowledgeFileList = pageSchema(KnowledgeFile);
+export type KnowledgeFileList = z.infer<typeof KnowledgeFileList>;
+nameSchema({ KnowledgeFileList }, 'The files of up to 10,000 documents.');
 /** A page of a document's chunks, in order. */
 export const ChunkList = pageSchema(DocumentChunk);
 nameSchema({ ChunkList }, 'A page of the chunks of a document.');
@@ -162,6 +166,26 @@ export const knowledgeRoutes = defineRoutes(
       description: 'The removal is queued. It is complete when a GET of the document returns 404.',
       access: { role: 'approver', scope: 'knowledge', projectMembers: true },
       response: KnowledgeDocument,
+      statuses: [202],
+      errors: ['NotFound'],
+    },
+    'list-knowledge-files': {
+      endpoint: 'GET /api/v1/knowledge/files',
+      summary: 'List the uploaded files that have documents',
+      description: 'A page covers up to 10,000 documents. If a file is on several pages, add up its `documents`.',
+      access: { role: 'viewer', scope: 'read', projectMembers: true },
+      query: PageQuery.pick({ cursor: true }),
+      response: KnowledgeFileList,
+    },
+    'remove-knowledge-file': {
+      endpoint: 'POST /api/v1/knowledge/files/remove',
+      summary: 'Remove all documents of an uploaded file',
+      description:
+        'A ticket stays while another file has it. The removal is queued. Wait until the file is no longer listed before you add it again.',
+      access: { role: 'approver', scope: 'knowledge', projectMembers: true },
+      body: FileRef,
+      idempotency: 'inherent',
+      response: FileRef,
       statuses: [202],
       errors: ['NotFound'],
     },

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { Chunk, DocumentRef, KnowledgeDocument } from './document.ts';
+import { FileRef } from './file.ts';
 import { FileFormat } from './format.ts';
 
 /** Clients upload files in parts of this size, which is below the 1 MB limit of a request body. */
@@ -18,17 +19,19 @@ const Count = z.int().min(0);
 /** A file's path, and values that override those that its parser finds. */
 export const FileOptions = z.strictObject({
   ...DocumentRef.pick({ title: true, type: true, source: true, metadata: true, project: true }).partial().shape,
-  /** Identifies the file. Adding the same path again updates its documents. */
+  /** Identifies the file. Adding the same path again updates its documents. Tickets are identified by their keys. */
   path: DocumentRef.shape.path.min(1),
   /** Detected from the name and content by default. `export` reads the output of `knowledge export`. */
   format: z.enum([...FileFormat.options, 'export']).optional(),
+  /** The column of a CSV file that has the tickets' keys. Usual names are detected. */
+  keyColumn: z.string().min(1).max(100).optional(),
 });
 export type FileOptions = z.infer<typeof FileOptions>;
 
 /** A file and the IDs of its uploaded parts, in order. */
 export const UploadedFile = z.strictObject({
   ...FileOptions.shape,
-  /** Reports an error instead of updating a document that an earlier file with this path has added. */
+  /** Reports an error instead of updating a document that an earlier file with this path has added. Tickets are still updated. */
   keepExisting: z.boolean().optional(),
   parts: z.array(z.string().regex(/^[\w-]{1,40}$/)).max(maxPartsPerJob),
 });
@@ -106,6 +109,8 @@ export const UploadUsage = z.strictObject({ charges: z.array(UploadCharge) });
 export const DocumentRecord = z.strictObject({
   document: KnowledgeDocument,
   chunkIds: z.array(z.string()),
+  /** The files that have the document, latest last. Absent if it was last added before format 7. */
+  files: z.array(z.string()).optional(),
   /** Present until the index matches this record: the chunks that must be removed from it. */
   staleChunkIds: z.array(z.string()).optional(),
   /** Set while a removal is queued. Adding the document again cancels the removal. */
@@ -141,6 +146,7 @@ export type EmbeddingRun = z.infer<typeof EmbeddingRun>;
 export const KnowledgeMessage = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('ingest'), tenant: z.string(), job: z.string() }),
   z.strictObject({ kind: z.literal('remove'), tenant: z.string(), document: z.string() }),
+  z.strictObject({ kind: z.literal('remove-file'), tenant: z.string(), file: FileRef, cursor: z.string().optional() }),
   z.strictObject({ kind: z.literal('wake'), tenant: z.string() }),
   z.strictObject({ kind: z.literal('embed'), tenant: z.string(), run: Count, finalPass: z.boolean() }),
   z.strictObject({

@@ -2,12 +2,13 @@ import type { DocumentList, DocumentQuery } from '../../contracts/api/knowledge.
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type DocumentRef, isSampleDocument, type KnowledgeDocument } from '../../contracts/knowledge/document.ts';
 import type { DocumentRecord, KnowledgeMessage, UploadedFile } from '../../contracts/knowledge/ingestion.ts';
+import { getFileKey } from '../../shared/knowledge/files.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { documentPartition, keys } from '../platform/store/keys.ts';
 import { listItems, loadItem, parseList } from '../platform/store/read.ts';
 import { deleteItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
-import { getFileKey, getFilePrefix } from './ingestion/identity.ts';
+import { getFilePrefix } from './ingestion/identity.ts';
 
 /** Bounds the work of one filtered list request. */
 const maxPagesPerList = 50;

@@ -1,5 +1,6 @@
 import { toDataset } from '../../contracts/deployment/simulation.ts';
 import { listDocuments, requestRemoval } from '../knowledge/documents.ts';
+import { listFiles, requestFileRemoval } from '../knowledge/files.ts';
 import { getEmbeddingStatus, requestEmbedding } from '../knowledge/ingestion/embedding.ts';
 import { encodeChunk } from '../knowledge/ingestion/export-format.ts';
 import { createJob, enqueueDocument, getPartKey, toJobView } from '../knowledge/ingestion/jobs.ts';
@@ -95,6 +96,13 @@ export const knowledgeHandlers = defineHandlers('knowledge', {
     const { id, path } = stored.value.document;
     await recordChange(ports, request.user, 'knowledge_removed', id, { path });
     return { status: 202, body: stored.value.document };
+  },
+  'list-knowledge-files': async ({ store }, { user, query }) => ok(await listFiles(store, user.tenant, query.cursor)),
+  'remove-knowledge-file': async (ports, { user, body: file }) => {
+    if (file.project === undefined) assertTenantWide(user, 'removing a shared file');
+    await requestFileRemoval(ports, user.tenant, file);
+    await recordChange(ports, user, 'knowledge_removed', 'knowledge', describeFiles([file]));
+    return { status: 202, body: file };
   },
   'get-knowledge-graph': async ({ store }, { user, query }) => {
     const { cause, dataset } = query;

@@ -1,5 +1,6 @@
 import { KnowledgeMessage } from '../../contracts/knowledge/ingestion.ts';
 import { hasDocuments, loadDocument, removeDocument } from '../knowledge/documents.ts';
+import { removeFileFromNextPage } from '../knowledge/files.ts';
 import { rebuildNextPage } from '../knowledge/index-copy.ts';
 import { advanceJob } from '../knowledge/ingestion/advance-job.ts';
 import { embedNextBatch } from '../knowledge/ingestion/embedding.ts';
@@ -14,6 +15,7 @@ export const processKnowledgeJob = defineStep({
     if (message.kind === 'ingest') await advanceJob(ports, message.tenant, message.job);
     else if (message.kind === 'embed') await embedNextBatch(ports, message);
     else if (message.kind === 'rebuild') await rebuildNextPage(ports, message);
+    else if (message.kind === 'remove-file') await removeFileFromNextPage(ports, message);
     else if (message.kind === 'wake') await wakeIndex(ports, message.tenant);
     else {
       const stored = await loadDocument(ports.store, message.tenant, message.document);

@@ -12,10 +12,12 @@ export interface Section {
 /** The most characters in the title of a document or a section. */
 export const maxTitleLength = 200;
 
-/** A page, ticket, thread or log. `path` identifies it across exports, as in `tickets.csv#INC0010001`. */
+/** A page, ticket, thread or log. `path` says where it is, as in `tickets.csv#INC0010001`. */
 export interface ParsedDocument extends Omit<DocumentRef, 'id'> {
   kind: 'document';
   sections: Section[];
+  /** Identifies a ticket within its tracker, whichever file it is in. */
+  ticketKey?: string;
 }
 
 /** A file, archive entry or row that was skipped. */

@@ -1,6 +1,6 @@
 import { sanitizeText } from '../../../text/text.ts';
 import { maskVariableWords } from '../../platform/common/variable-words.ts';
-import { getFileName, type ParseResult, type Section, toParseError } from './document.ts';
+import { getFileName, invalidFile, type ParseResult, type Section, toParseError } from './document.ts';
 
 // These limits bound memory use for a log of any size.
 const maxErrorGroups = 5000;
@@ -8,6 +8,7 @@ const maxOtherGroups = 1000;
 const maxLineLength = 2000;
 const maxTraceLength = 3000;
 const maxExamples = 5;
+const maxListLength = 50 * 1024 * 1024;
 /** The share of words that two lines of a group have in common. */
 const minSimilarity = 0.8;
 
@@ -32,6 +33,33 @@ interface Group {
 export function hasLogLines(text: string): boolean {
   const lines = text.split('\n').filter((line) => line !== '' && !continuationPattern.test(line));
   return lines.length >= 3 && lines.filter((line) => timestampPattern.test(line)).length >= lines.length * 0.8;
+}
+
+/** A JSON array of objects, alone or as the AWS CLI wraps it. */
+const entryListPattern = /^\s*(?:\{\s*"(?:events|entries|logs|records)"\s*:\s*)?\[\s*\{\s*"/i;
+const logFieldPattern = /"@?(?:timestamp|time|level|severity|message|msg|log|textPayload|jsonPayload)"\s*:/i;
+/** Every message of a Slack export has such an ID. */
+const slackFieldPattern = /"ts"\s*:\s*"\d+\.\d+"/;
+
+/** Whether a text starts with log entries in JSON, one on each line or in an array. */
+export const hasLogEntries = (text: string): boolean =>
+  /^\s*\{.*\}\s*\n\{/.test(text) ||
+  (entryListPattern.test(text) && logFieldPattern.test(text) && !slackFieldPattern.test(text));
+
+/** Passes a log on, with one entry on each line if it is a JSON array. */
+async function* toLines(text: AsyncIterable<string>): AsyncGenerator<string> {
+  let isList: boolean | undefined;
+  let json = '';
+  for await (const piece of text) {
+    isList ??= entryListPattern.test(piece);
+    if (!isList) yield piece;
+    else json += piece;
+    if (json.length > maxListLength)
+      throw invalidFile('The JSON array is larger than 50 MiB', 'Write one entry on each line, as `jq -c ".[]"` does.');
+  }
+  if (!isList) return;
+  const value: object = JSON.parse(json);
+  for (const entry of Array.isArray(value) ? value : Object.values(value)[0]) yield `${JSON.stringify(entry)}\n`;
 }
 
 /** Copies a substring. V8 otherwise keeps the whole piece of the file that it was cut from. */
@@ -85,14 +113,22 @@ class LineGroups {
   }
 }
 
+/** JSON loggers can write each letter outside ASCII as an escape, which no search would find. */
+const cleanLine = (line: string): string =>
+  sanitizeText(
+    line
+      .slice(0, maxLineLength)
+      .replace(/(?<!\\)\\u(?!00[0-9])([\da-f]{4})/gi, (_, code) => String.fromCharCode(Number.parseInt(code, 16))),
+  );
+
 async function forEachLine(text: AsyncIterable<string>, visit: (line: string) => void): Promise<void> {
   let rest = '';
   for await (const piece of text) {
     const lines = (rest + piece).split(/[\r\n]+/);
     rest = (lines.pop() ?? '').slice(0, maxLineLength);
-    for (const line of lines) visit(sanitizeText(line.slice(0, maxLineLength)));
+    for (const line of lines) visit(cleanLine(line));
   }
-  visit(sanitizeText(rest));
+  visit(cleanLine(rest));
 }
 
 function formatGroup({ count, first, last, examples, trace }: Group): Section {
@@ -111,7 +147,7 @@ export async function* parseLog(path: string, text: AsyncIterable<string>): Asyn
   let lastError: Group | undefined;
   let isInKey = false;
   try {
-    await forEachLine(text, (line) => {
+    await forEachLine(toLines(text), (line) => {
       // Grouping would separate the lines of a private key from the header that identifies them as secret.
       if (line.trim() === '' || (isInKey && /(^|\s)[\w+/=]{20,}$/.test(line))) return;
       isInKey = line.includes('PRIVATE KEY-----');

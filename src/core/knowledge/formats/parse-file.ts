@@ -5,13 +5,14 @@ import { redactJson, redactText } from '../../platform/common/redaction.ts';
 import { type ArchiveEntry, type Expansion, gunzip, listZipEntries } from './archives.ts';
 import { type Bytes, decodeHead, decodeStream, mib, readAll, withHead } from './bytes.ts';
 import { invalidFile, maxTitleLength, type ParseResult, toParseError } from './document.ts';
-import { hasLogLines, parseLog } from './logs.ts';
+import { hasLogEntries, hasLogLines, parseLog } from './logs.ts';
 import { addStyleSheets, type HtmlPage } from './pages/html.ts';
 import { convertMarkdown } from './pages/markdown.ts';
 import { readPage, readPlainText } from './pages/page.ts';
 import { findRefusal, isAssetName, isImage, isMhtml, isPdf } from './signatures.ts';
 import { isSlackDayFile, isSlackIndexFile, parseSlackUsers, SlackChannel } from './slack.ts';
-import { hasTicketHeader, parseTickets } from './tickets.ts';
+import { hasTicketHeader } from './ticket-columns.ts';
+import { parseTickets } from './tickets.ts';
 
 const maxPageSize = 10 * mib;
 /** For formats that include their images. */
@@ -23,6 +24,7 @@ const maxDocuments = 200_000;
 export interface SourceFile {
   path: string;
   format?: FileFormat | undefined;
+  keyColumn?: string | undefined;
 }
 
 /** An upload or a file in it. */
@@ -47,7 +49,7 @@ function detectFormat(path: string, start: string): FileFormat {
   const name = path.replace(/\.gz$/i, '');
   const format = extensions.find(([, pattern]) => pattern.test(name))?.[0];
   if (format !== undefined) return format;
-  if (/^\{.*\}\r?\n\{/.test(start)) return 'log';
+  if (hasLogEntries(start)) return 'log';
   if (/\.json$/i.test(name)) return 'slack';
   if (htmlStart.test(start)) return 'html';
   if (hasTicketHeader(start)) return 'csv';
@@ -78,11 +80,12 @@ async function* parseUnpacked(file: ContentFile, head: Buffer, bytes: Bytes): Re
   yield* parseText(file, head, bytes);
 }
 
-async function* parseText({ path, format: requested, readLinked }: ContentFile, head: Buffer, bytes: Bytes): Results {
+async function* parseText(file: ContentFile, head: Buffer, bytes: Bytes): Results {
+  const { path, format: requested, keyColumn, readLinked } = file;
   const format = requested ?? detectFormat(path, decodeHead(head));
   const text = decodeStream(head, bytes);
   if (format === 'log') yield* parseLog(path, text);
-  else if (format === 'csv') yield* parseTickets(path, text);
+  else if (format === 'csv') yield* parseTickets(path, text, keyColumn);
   else if (format !== 'slack') {
     const page = (await readAll(text, maxPageSize)).join('');
     if (format === 'text') yield readPlainText(path, page);

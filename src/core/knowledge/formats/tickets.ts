@@ -1,64 +1,20 @@
 import { CsvError, parse } from 'csv-parse/sync';
-import * as z from 'zod';
 import { redactJson } from '../../platform/common/redaction.ts';
+import { type DateOrder, findDateOrder, normalizeTime } from '../ticket-times.ts';
 import { mib } from './bytes.ts';
 import { invalidFile, type ParsedDocument, type ParseResult } from './document.ts';
+import { detectTracker, findHeader, normalizeColumn, ticketColumns } from './ticket-columns.ts';
 
 const maxRowSize = mib;
 const maxBrokenRows = 1000;
 
-// Normalized column names in order of preference. ServiceNow exports either field names or labels.
-const idColumns = ['issue key', 'work item key', 'number', 'key', 'ticket id', 'incident id', 'id'];
-const titleColumns = ['summary', 'short description', 'title', 'subject'];
-const metadataColumns = {
-  status: ['status', 'state', 'incident state'],
-  priority: ['priority', 'severity'],
-  service: ['cmdb ci', 'configuration item', 'business service', 'service', 'component/s', 'components'],
-  category: ['category', 'issue type', 'work type'],
-  team: ['assignment group', 'team'],
-  labels: ['labels'],
-  created: ['created', 'opened at', 'opened', 'sys created on'],
-  resolved: ['resolved', 'resolved at', 'closed at', 'closed'],
-};
+/** The dates of this many rows show whether an export writes the day or the month first. */
+const sampleRows = 1000;
+const maxHeaderBytes = 256 * 1024;
+
 /** Bookkeeping columns of an "all fields" export, which would dilute search results. */
 const ignoredColumns =
   /^(sys |project |watchers|votes|rank|attachment|last viewed|status category|work ratio)|^(issue|assignee|reporter|creator|parent) id$/;
-
-const normalizeColumn = (name: string): string =>
-  name
-    .trim()
-    .toLowerCase()
-    .replace(/^custom field \((.*)\)$/, '$1')
-    .replace(/^(inc|u)_/, '')
-    .replaceAll('_', ' ');
-
-/** Describes a row of a ticket export as a JSON Schema, with the columns that the parser recognizes. */
-export function buildTicketJsonSchema() {
-  const fields = Object.entries({ id: idColumns, title: titleColumns, ...metadataColumns });
-  const columns = fields.flatMap(([field, names]) =>
-    names.map((name) => [name, z.string().optional().describe(`Sets \`${field}\`.`)] as const),
-  );
-  const description = [
-    'Column names are compared in lower case, with spaces for underscores, and without `inc_`, `u_` or `Custom field (...)`.',
-    'If several columns set a field, the first one listed here that has a value is used. Other columns are allowed.',
-  ].join(' ');
-  const row = z.object(Object.fromEntries(columns)).catchall(z.string());
-  return z.toJSONSchema(row.meta({ title: 'A row of a CSV ticket export', description }));
-}
-
-function detectDelimiter(text: string): string {
-  const [line = ''] = text.trimStart().split(/[\r\n]/, 1);
-  return [',', ';', '\t', '|'].reduce((best, next) =>
-    line.split(next).length > line.split(best).length ? next : best,
-  );
-}
-
-/** Whether text starts with the header row of a ticket export. */
-export function hasTicketHeader(text: string): boolean {
-  const [line = ''] = text.replaceAll('"', '').split('\n', 1);
-  const columns = line.split(detectDelimiter(line)).map(normalizeColumn);
-  return [idColumns, titleColumns].every((names) => names.some((name) => columns.includes(name)));
-}
 
 interface Row {
   /** Missing if the quoting is invalid. */
@@ -90,14 +46,22 @@ function parseFirstRow(bytes: Buffer, delimiter: string, relaxQuotes = false): R
   }
 }
 
-/** Parses one row at a time, so that an unclosed quote loses one line instead of all the rows after it. */
-async function* readRows(text: AsyncIterable<string>): AsyncGenerator<Row & { line: number }> {
+/** Parses one row at a time from the header on, so that an unclosed quote loses one line and not all that follow. */
+async function* readRows(
+  text: AsyncIterable<string>,
+  keyColumns: readonly string[],
+): AsyncGenerator<Row & { line: number }> {
   let pending = Buffer.alloc(0);
   let delimiter: string | undefined;
   let line = 1;
   function* drain(lookahead: number) {
     while (pending.length > lookahead) {
-      delimiter ??= detectDelimiter(pending.toString('utf8', 0, 8192));
+      if (delimiter === undefined) {
+        const header = findHeader(pending.toString('utf8', 0, maxHeaderBytes), keyColumns);
+        delimiter = header.delimiter;
+        line = header.preamble.split('\n').length;
+        pending = pending.subarray(Buffer.byteLength(header.preamble));
+      }
       const blank = pending.findIndex((byte) => byte !== 0x0a && byte !== 0x0d);
       const row =
         blank === 0 ? parseFirstRow(pending, delimiter) : { cells: [], size: blank < 0 ? pending.length : blank };
@@ -113,67 +77,116 @@ async function* readRows(text: AsyncIterable<string>): AsyncGenerator<Row & { li
   yield* drain(0);
 }
 
-function detectSource(columns: readonly string[]): string {
-  if (columns.includes('issue key') || columns.includes('work item key')) return 'jira';
-  return columns.includes('short description') ? 'servicenow' : 'csv';
+/** The filled cells of a row by column. Jira repeats a column for each comment, label and component. */
+type Fields = Map<string, string[]>;
+
+function toFields(columns: readonly string[], cells: readonly string[]): Fields {
+  const fields: Fields = new Map();
+  for (const [index, name] of columns.entries()) {
+    const value = cells[index]?.trim();
+    if (value) fields.set(name, [...(fields.get(name) ?? []), value]);
+  }
+  return fields;
 }
 
-function buildTicket(path: string, line: number, columns: readonly string[], cells: readonly string[]): ParsedDocument {
-  // Jira repeats a column for each comment, label and component.
-  const fields = Map.groupBy(
-    cells
-      .map((cell, index) => ({ name: columns[index] ?? '', value: cell.trim() }))
-      .filter(({ value }) => value !== ''),
-    ({ name }) => name,
-  );
-  const find = (names: readonly string[]): string[] =>
-    names
-      .map((name) => fields.get(name))
-      .find(Boolean)
-      ?.map(({ value }) => value) ?? [];
-  const [id = `line-${line}`] = find(idColumns);
-  const metadata = Object.entries(metadataColumns).map(([key, names]) => [key, find(names).join(', ')]);
-  const lines = [...fields.values()]
-    .flat()
-    .filter(({ name }) => !ignoredColumns.test(name))
-    .map(({ name, value }) => {
-      // Jira comments have the form "date;account ID;text".
-      const text = name === 'comment' ? value.replace(/^\d[^;\n]{5,30};[^;\s]{1,128};/, '') : value;
-      return `${name}: ${redactJson({ [name]: text })[name]}`;
-    });
+const findValues = (fields: Fields, names: readonly string[]): string[] =>
+  names.map((name) => fields.get(name)).find(Boolean) ?? [];
+
+interface Export {
+  path: string;
+  tracker: string;
+  dateOrder: DateOrder | undefined;
+  /** How many rows have had each key and time. */
+  versions: Map<string, number>;
+}
+
+function buildTicket({ path, tracker, dateOrder, versions }: Export, id: string, fields: Fields): ParsedDocument {
+  const { id: _keys, title, ...metadataColumns } = ticketColumns;
+  const metadata = Object.entries(metadataColumns).map(([name, names]) => [name, findValues(fields, names).join(', ')]);
+  const updated = normalizeTime(findValues(fields, ticketColumns.updated)[0] ?? '', dateOrder);
+  const lines = [...fields]
+    .filter(([name]) => !ignoredColumns.test(name))
+    .flatMap(([name, values]) =>
+      values.map((value) => {
+        // Jira comments have the form "date;account ID;text".
+        const text = name === 'comment' ? value.replace(/^\d[^;\n]{5,30};[^;\s]{1,128};/, '') : value;
+        return `${name}: ${redactJson({ [name]: text })[name]}`;
+      }),
+    );
+  // Rows with one key and time are not versions of each other. Some exports have a row for each comment.
+  const version = `${id}\0${updated}`;
+  const count = (versions.get(version) ?? 0) + 1;
+  versions.set(version, count);
   return {
     kind: 'document',
     path: `${path}#${id}`,
-    title: [id, ...find(titleColumns)].join(': '),
+    ticketKey: count === 1 ? id : `${id}~${count}`,
+    title: [id, ...findValues(fields, title)].join(': '),
     type: 'ticket',
-    source: detectSource(columns),
-    metadata: { id, ...Object.fromEntries(metadata) },
+    source: tracker,
+    metadata: { id, ...Object.fromEntries(metadata), updated },
     sections: [{ title: '', text: lines.join('\n') }],
   };
 }
 
-/** Parses a ServiceNow, Jira or other CSV export into one document per row. Broken rows are reported by line. */
-export async function* parseTickets(path: string, text: AsyncIterable<string>): AsyncGenerator<ParseResult> {
-  let columns: string[] | undefined;
+/**
+ * Parses a ServiceNow, Jira or other CSV export into one document per row. Broken rows are reported by line.
+ *
+ * @param keyColumn - The column with the tickets' keys, if it has none of the usual names.
+ * @throws MendgateError `InvalidInput` if no header with a key column is found.
+ */
+export async function* parseTickets(
+  path: string,
+  text: AsyncIterable<string>,
+  keyColumn?: string,
+): AsyncGenerator<ParseResult> {
+  const keyColumns = keyColumn === undefined ? ticketColumns.id : [normalizeColumn(keyColumn)];
+  const rows = readRows(text, keyColumns);
+  const [header, ...sample] = await takeRows(rows);
+  if (header === undefined) return;
+  if (header.cells === undefined) throw invalidFile('The header row is not valid CSV', 'Check its quotes.');
+  const columns = header.cells.map(normalizeColumn);
+  const width = columns.findLastIndex(Boolean) + 1;
+  const times = sample.flatMap(({ cells = [] }) =>
+    [ticketColumns.updated, ticketColumns.created].flatMap((names) => findValues(toFields(columns, cells), names)),
+  );
+  const file: Export = { path, tracker: detectTracker(columns), dateOrder: findDateOrder(times), versions: new Map() };
   let brokenRows = 0;
-  for await (const { cells, line } of readRows(text)) {
-    // Excel may write "sep=;" before the header.
-    if (cells?.every((cell) => ['', 'sep='].includes(cell.trim()))) continue;
-    if (columns === undefined) {
-      if (cells === undefined) throw invalidFile('The header row is not valid CSV', 'Check its quotes.');
-      columns = cells.map(normalizeColumn);
-    } else if (cells && cells.length >= columns.length && !cells.slice(columns.length).some(Boolean)) {
-      yield buildTicket(path, line, columns, cells);
-    } else {
+  for (const part of [sample, rows])
+    for await (const { cells, line } of part) {
+      // Reports repeat the header on each page.
+      if (cells?.every((cell, index) => cell.trim() === '' || cell === header.cells?.[index])) continue;
+      const fields = toFields(columns, cells ?? []);
+      // Data frames write whole numbers with a decimal point.
+      const id = findValues(fields, keyColumns)[0]
+        ?.normalize('NFKC')
+        .replace(/^(\d+)\.0$/, '$1');
+      const isComplete = cells !== undefined && cells.length >= width && !cells.slice(columns.length).some(Boolean);
+      if (isComplete && id !== undefined) {
+        yield buildTicket(file, id, fields);
+        continue;
+      }
       if (++brokenRows > maxBrokenRows)
         throw invalidFile(
           `Reading stopped at line ${line} after ${maxBrokenRows} broken rows`,
           'Export the file again.',
         );
-      const problem = cells
-        ? `has ${cells.length} columns instead of ${columns.length}`
+      const shape = cells
+        ? `has ${cells.length} columns instead of ${width}`
         : 'has an unclosed quote or exceeds 1 MiB';
+      const problem = isComplete ? 'has no key' : shape;
       yield { kind: 'error', path, message: `The row at line ${line} ${problem}. Correct it and add the file again.` };
     }
+}
+
+/** Reads the first rows, and leaves the iterator open. */
+async function takeRows<T extends Row>(rows: AsyncIterator<T>): Promise<T[]> {
+  const taken: T[] = [];
+  for (let size = 0; taken.length < sampleRows && size < 4 * maxRowSize;) {
+    const next = await rows.next();
+    if (next.done) break;
+    taken.push(next.value);
+    size += next.value.size;
   }
+  return taken;
 }

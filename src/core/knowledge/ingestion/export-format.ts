@@ -29,15 +29,15 @@ export function decodeChunk(document: DocumentRef, { embedding, ...fields }: Doc
   return { chunk, embedding: { model: embedding.model, vector } };
 }
 
+/** Whether a text is the start of an export file. */
+export const isExport = (start: string): boolean => /^\s*\{\s*"document"\s*:\s*\{.*"chunkCount"/.test(start);
+
 /** Reads an export file, which has one JSON document per line. An invalid line yields an error. */
-export async function* parseExport(
-  parts: AsyncIterable<Uint8Array>,
-): AsyncGenerator<ExportedDocument | { error: string }> {
-  const decoder = new TextDecoder();
+export async function* parseExport(parts: AsyncIterable<string>): AsyncGenerator<ExportedDocument | { error: string }> {
   let line = '';
   let number = 1;
   for await (const part of parts) {
-    const [rest, ...following] = decoder.decode(part, { stream: true }).split('\n');
+    const [rest, ...following] = part.split('\n');
     line += rest;
     if (line.length > maxLineLength) return yield { error: `line ${number} is too long for an export file` };
     for (const next of following) {

@@ -7,6 +7,7 @@ import type {
   ExportedDocument,
   FileResult,
   KnowledgeJobRecord,
+  UploadedFile,
 } from '../../../contracts/knowledge/ingestion.ts';
 import type { IndexedChunk, KnowledgeIndex } from '../../platform/ports/knowledge.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
@@ -17,9 +18,10 @@ import { type Stored, schemas, updateItem, upsertItem } from '../../platform/sto
 import { loadDocument, releaseContentHash, removeDocument, toDocumentRef, writeOrThrow } from '../documents.ts';
 import { getFileName } from '../formats/document.ts';
 import { decodeChunk } from './export-format.ts';
-import { isSameFile } from './identity.ts';
+import { isSameFile, listFilesOf } from './identity.ts';
 import { recordFileError } from './jobs.ts';
 import type { StagedChange } from './staging.ts';
+import { describeUnclearOrder, isOutdated, readUpdatedTime, separateNamesake } from './ticket-versions.ts';
 
 type IndexingPorts = Pick<Ports, 'store' | 'knowledge'>;
 
@@ -29,6 +31,17 @@ interface Update extends ExportedDocument {
   record: DocumentRecord;
 }
 
+/** What to do about one staged document. */
+interface Plan {
+  outcome: DocumentOutcome;
+  update?: Update;
+  duplicateOf?: string;
+  /** The IDs of the documents that it replaces. */
+  removals?: readonly string[];
+}
+
+/** Keeps the record of a ticket small, if an export with a new name is added every day. */
+const maxFilesPerTicket = 50;
 /** Keeps a bulk request with vectors below 10 MB. */
 const chunksPerRequest = 200;
 
@@ -38,68 +51,115 @@ export async function indexBatch(
   job: KnowledgeJobRecord,
   batch: readonly StagedChange[],
 ): Promise<void> {
+  const { tenant } = job;
   const updates: Update[] = [];
   const imports: [ExportedDocument, FileResult][] = [];
+  const removals = new Set<string>();
   for (const change of batch) {
     const result = job.files[change.file];
-    if (result === undefined) continue;
+    const input = job.inputs[change.file];
+    if (result === undefined || input === undefined) continue;
     if ('remove' in change) {
-      const stored = await loadDocument(ports.store, job.tenant, change.remove);
-      if (stored !== undefined) await removeDocument(ports, job.tenant, stored);
+      removals.add(change.remove);
       result.documents.removed += 1;
       continue;
     }
-    const isImport = job.inputs[change.file]?.format === 'export';
-    const previous = await loadDocument(ports.store, job.tenant, change.document.id);
-    // An export chooses its own IDs.
-    if (previous !== undefined && previous.value.document.project !== change.document.project) {
-      recordFileError(result, `${change.document.path}: its ID is in use outside this project`);
+    const plan = change.replaces
+      ? await planTicket(ports, job, input, change, change.replaces)
+      : await planDocument(ports.store, job, input, change, updates);
+    if ('error' in plan) {
+      recordFileError(result, plan.error);
       continue;
     }
-    if (isImport) imports.push([change, result]);
-    const original =
-      previous || isImport ? undefined : await findOriginal(ports.store, job.tenant, change.document, updates);
-    if (original !== undefined) {
-      result.documents.duplicate += 1;
-      result.duplicateOf ??= original.path;
-      continue;
-    }
-    const { outcome, record } = planUpdate(job.id, change, previous?.value);
-    result.documents[outcome] += 1;
-    if (record !== undefined) updates.push({ ...change, previous, record });
+    result.documents[plan.outcome] += 1;
+    if (plan.duplicateOf !== undefined) result.duplicateOf ??= plan.duplicateOf;
+    if (plan.update !== undefined) updates.push(plan.update);
+    for (const id of plan.removals ?? []) removals.add(id);
+    if (change.isImport) imports.push([change, result]);
   }
-  await writeDocuments(ports, job.tenant, updates);
-  for (const [exported, result] of imports) await importVectors(ports.knowledge, job.tenant, exported, result);
+  await writeDocuments(ports, tenant, updates);
+  for (const id of removals) {
+    const stored = await loadDocument(ports.store, tenant, id);
+    if (stored !== undefined) await removeDocument(ports, tenant, stored);
+  }
+  for (const [exported, result] of imports) await importVectors(ports.knowledge, tenant, exported, result);
 }
 
-/** Compares a document with its stored version. Returns a record if it has to be written. */
+async function planDocument(
+  store: Store,
+  { id: job, tenant }: KnowledgeJobRecord,
+  input: UploadedFile,
+  { document, chunks, isImport }: ExportedDocument & { isImport?: true | undefined },
+  updates: readonly Update[],
+): Promise<Plan | { error: string }> {
+  const previous = await loadDocument(store, tenant, document.id);
+  // An export chooses its own IDs.
+  if (previous !== undefined && previous.value.document.project !== document.project)
+    return { error: `${document.path}: its ID is in use outside this project` };
+  const original = previous || isImport ? undefined : await findOriginal(store, tenant, document, updates);
+  if (original !== undefined) return { outcome: 'duplicate', duplicateOf: original.path };
+  const files = isImport ? listFilesOf({ document, files: previous?.value.files }) : [input.path];
+  return planUpdate(job, { document, chunks }, previous, files);
+}
+
+/** Keeps the newest version of a ticket, and records that this file also has it. */
+async function planTicket(
+  ports: IndexingPorts,
+  { id: job, tenant }: KnowledgeJobRecord,
+  input: UploadedFile,
+  uploaded: ExportedDocument,
+  replaces: readonly string[],
+): Promise<Plan | { error: string }> {
+  const ticket = await separateNamesake(ports.store, tenant, uploaded, input);
+  const { document } = ticket;
+  const previous = await loadDocument(ports.store, tenant, document.id);
+  const copies = await Promise.all(replaces.map((id) => loadDocument(ports.store, tenant, id)));
+  const versions = [...copies, previous].filter((stored) => stored !== undefined);
+  const others = versions.flatMap(({ value }) => listFilesOf(value)).filter((path) => path !== input.path);
+  const files = [...new Set(others), input.path].slice(-maxFilesPerTicket);
+  for (const stored of versions) {
+    const isSame = stored.value.document.hash === document.hash;
+    if (stored.value.staleChunkIds !== undefined || (isSame && stored !== previous)) continue;
+    const storedTime = await readUpdatedTime(ports, tenant, stored);
+    const isOlder = !isSame && isOutdated(document, storedTime);
+    if (isOlder === undefined) return { error: describeUnclearOrder(document, storedTime) };
+    if (isOlder && stored !== previous) return { outcome: 'unchanged' };
+    // The same text in another export is not a change.
+    if (isOlder || (isSame && isDeepStrictEqual(stored.value.document.metadata, document.metadata)))
+      return { ...planUpdate(job, { ...ticket, document: stored.value.document }, stored, files), removals: replaces };
+  }
+  const plan = planUpdate(job, ticket, previous, files);
+  return { ...plan, outcome: replaces.length > 0 ? 'updated' : plan.outcome, removals: replaces };
+}
+
+/** Compares a document with its stored version. `files` ends with the file that is being added. */
 function planUpdate(
   job: string,
   { document, chunks }: ExportedDocument,
-  previous: DocumentRecord | undefined,
-): { outcome: DocumentOutcome; record?: DocumentRecord } {
-  const chunkIds = chunks.map((chunk) => chunk.id);
-  if (previous === undefined)
-    return {
-      outcome: 'added',
-      record: { document, chunkIds, staleChunkIds: [], lastChange: { job, outcome: 'added' } },
-    };
-  const earlierOutcome = previous.lastChange.job === job ? previous.lastChange.outcome : undefined;
+  previous: Stored<DocumentRecord> | undefined,
+  files: string[],
+): Plan {
+  const stored = previous?.value;
+  const isRepeated = stored?.lastChange.job === job && isDeepStrictEqual(stored.files, files);
   const isSame =
-    previous.document.hash === document.hash &&
-    isDeepStrictEqual(toDocumentRef(previous.document), toDocumentRef(document));
-  if (isSame && previous.staleChunkIds === undefined) return { outcome: earlierOutcome ?? 'unchanged' };
-  const outcome = earlierOutcome ?? 'updated';
+    stored?.document.hash === document.hash &&
+    stored.staleChunkIds === undefined &&
+    isDeepStrictEqual(toDocumentRef(stored.document), toDocumentRef(document));
+  const change = isSame ? 'unchanged' : 'updated';
+  const outcome = isRepeated ? stored.lastChange.outcome : stored === undefined ? 'added' : change;
+  if (isSame && isDeepStrictEqual(stored.files, files)) return { outcome };
+  const lastChange = { job, outcome };
+  if (isSame) return { outcome, update: { document, chunks: [], previous, record: { ...stored, files, lastChange } } };
+  const chunkIds = chunks.map((chunk) => chunk.id);
   const kept = new Set(chunkIds);
-  return {
-    outcome,
-    record: {
-      document: { ...document, createdAt: previous.document.createdAt },
-      chunkIds,
-      staleChunkIds: [...previous.chunkIds, ...(previous.staleChunkIds ?? [])].filter((id) => !kept.has(id)),
-      lastChange: { job, outcome },
-    },
+  const record = {
+    document: { ...document, createdAt: stored?.document.createdAt ?? document.createdAt },
+    chunkIds,
+    staleChunkIds: [...(stored?.chunkIds ?? []), ...(stored?.staleChunkIds ?? [])].filter((id) => !kept.has(id)),
+    files,
+    lastChange,
   };
+  return { outcome, update: { document, chunks, previous, record } };
 }
 
 /** Finds a document of another file that has the same content, in this batch or in the store. */

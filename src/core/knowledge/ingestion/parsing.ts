@@ -1,14 +1,21 @@
 import { errorCodes, MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
-import type { FileResult, KnowledgeJobRecord, UploadedFile } from '../../../contracts/knowledge/ingestion.ts';
+import type {
+  DocumentRecord,
+  FileResult,
+  KnowledgeJobRecord,
+  UploadedFile,
+} from '../../../contracts/knowledge/ingestion.ts';
+import { getFileKey } from '../../../shared/knowledge/files.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { UploadStore } from '../../platform/ports/storage.ts';
 import { documentPartition } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
-import { getFileKey, getFilePrefix } from './identity.ts';
+import { getFilePrefix, isTicketId } from './identity.ts';
 import { getPartKey, recordFileError } from './jobs.ts';
 import { readDocumentsTask } from './read-documents.ts';
 import type { StagedChange } from './staging.ts';
+import { isFileTicket, isNamedByLine, isSameTicket, listFileTickets } from './ticket-versions.ts';
 
 type ParsingPorts = Pick<Ports, 'store' | 'settings' | 'uploads' | 'parser'>;
 
@@ -44,6 +51,7 @@ async function* findChanges(ports: ParsingPorts, job: KnowledgeJobRecord, input:
   const prefix = getFilePrefix(getFileKey(input));
   const stored = await loadItems(ports.store, schemas.document, documentPartition(tenant), prefix);
   const previous = new Map(stored.map(({ value: { document } }) => [document.id, document]));
+  let earlierTickets: Map<string | undefined, DocumentRecord[]> | undefined;
   const bytes = readParts(ports.uploads, tenant, input.parts);
   for await (const item of ports.parser.run(readDocumentsTask, { input, chunking, createdAt }, { tenant, bytes })) {
     if ('error' in item) recordFileError(result, item.error);
@@ -55,7 +63,22 @@ async function* findChanges(ports: ParsingPorts, job: KnowledgeJobRecord, input:
       }
       ids.add(item.document.id);
       paths.add(item.document.path);
-      yield input.project === undefined ? item : { ...item, document: { ...item.document, project: input.project } };
+      const document = { ...item.document, ...(input.project !== undefined && { project: input.project }) };
+      if (item.isImport || !isTicketId(document.id)) {
+        yield { ...item, document };
+        continue;
+      }
+      earlierTickets ??= Map.groupBy(
+        await listFileTickets(ports.store, tenant, input.project),
+        (record) => record.document.metadata.id,
+      );
+      const replaces = (earlierTickets.get(document.metadata.id) ?? [])
+        .filter(
+          (record) =>
+            [document.source, 'csv'].includes(record.document.source) && isSameTicket(record, document, input),
+        )
+        .map((record) => record.document.id);
+      yield { ...item, document, replaces };
     }
   }
   if (input.format === 'export') {
@@ -66,8 +89,12 @@ async function* findChanges(ports: ParsingPorts, job: KnowledgeJobRecord, input:
   if (result.errorCount > 0) return;
   // Exports of different periods often have the same name, so documents that this one lacks are kept. Only the surplus
   // parts of a document that became shorter are removed.
-  for (const { id, path, project } of previous.values())
-    if (project === input.project && paths.has(path) && !ids.has(id)) yield { remove: id };
+  for (const document of previous.values()) {
+    const isSurplus = !isFileTicket(document) && paths.has(document.path) && !ids.has(document.id);
+    // No key leads to a ticket that is named by its line, so only a file with the same name can replace it.
+    const isReplaced = earlierTickets !== undefined && !input.keepExisting && isNamedByLine(document);
+    if (document.project === input.project && (isSurplus || isReplaced)) yield { remove: document.id };
+  }
 }
 
 async function* readParts(uploads: UploadStore, tenant: string, parts: readonly string[]): AsyncGenerator<Uint8Array> {

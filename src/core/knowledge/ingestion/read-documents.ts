@@ -1,46 +1,54 @@
 import { formatIssues } from '../../../contracts/common/errors.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { KnowledgeDocument } from '../../../contracts/knowledge/document.ts';
+import type { FileFormat } from '../../../contracts/knowledge/format.ts';
 import {
   type DocumentChunk,
   ExportedDocument,
   maxChunksPerDocument,
   type UploadedFile,
 } from '../../../contracts/knowledge/ingestion.ts';
+import { getFileKey } from '../../../shared/knowledge/files.ts';
 import { redactJson, redactText } from '../../platform/common/redaction.ts';
 import type { ParserTask } from '../../platform/ports/parser.ts';
 import { type ChunkingOptions, chunkSections } from '../chunking.ts';
-import { parseExport } from './export-format.ts';
-import { deriveDocumentId, getFileKey, hashContent, identifyChunks } from './identity.ts';
+import { type Bytes, decodeHead, decodeStream, withHead } from '../formats/bytes.ts';
+import { isExport, parseExport } from './export-format.ts';
+import { deriveDocumentId, deriveTicketId, hashContent, identifyChunks } from './identity.ts';
 
 interface ReadRequest {
   input: UploadedFile;
   chunking: ChunkingOptions;
   createdAt: Instant;
 }
-type ReadResult = ExportedDocument | { error: string };
+type ReadResult = (ExportedDocument & { isImport?: true }) | { error: string };
 
 /** Turns a file into redacted, chunked documents. A part of it that cannot be read yields an error. */
 export const readDocumentsTask: ParserTask<ReadRequest, ReadResult> = {
   name: 'read-documents',
   kind: 'file',
   async *run(request, bytes) {
+    const { format } = request.input;
+    const items = withHead(bytes, (head, content) =>
+      format === 'export' || (format === undefined && isExport(decodeHead(head)))
+        ? readExport(decodeStream(head, content))
+        : readDocuments(request, format, content),
+    );
     // An error can quote its input, and the server redacts it again.
-    for await (const item of readDocuments(request, bytes))
-      yield 'error' in item ? { error: redactText(item.error).slice(0, 1000) } : item;
+    for await (const item of items) yield 'error' in item ? { error: redactText(item.error).slice(0, 1000) } : item;
   },
 };
 
 async function* readDocuments(
   { input, chunking, createdAt }: ReadRequest,
-  bytes: AsyncIterable<Uint8Array>,
+  format: FileFormat | undefined,
+  bytes: Bytes,
 ): AsyncGenerator<ReadResult> {
-  const { path, format } = input;
-  if (format === 'export') return yield* readExport(bytes);
+  const { path, keyColumn, project } = input;
   // Only the parser process needs the libraries of the formats.
   const { parseFile } = await import('../formats/parse-file.ts');
   // Parsers redact their output, and the options were redacted when the job was created.
-  for await (const parsed of parseFile({ path, ...(format !== undefined && { format }) }, bytes)) {
+  for await (const parsed of parseFile({ path, format, keyColumn }, bytes)) {
     if (parsed.kind === 'error') {
       yield {
         error: parsed.path === path ? parsed.message : `${parsed.path.replace(`${path}/`, '')}: ${parsed.message}`,
@@ -51,15 +59,18 @@ async function* readDocuments(
     const fields = { path: parsed.path, title, type, source, metadata: { ...parsed.metadata, ...input.metadata } };
     const chunks = chunkSections(parsed.sections, chunking);
     for (let part = 0; chunks.length > 0; part++) {
-      const id = deriveDocumentId(getFileKey(input), parsed.path, part);
+      const id =
+        parsed.ticketKey === undefined
+          ? deriveDocumentId(getFileKey(input), parsed.path, part)
+          : deriveTicketId(project, source, parsed.ticketKey, part);
       yield buildDocument({ id, ...fields, createdAt, updatedAt: createdAt }, chunks.splice(0, maxChunksPerDocument));
     }
   }
 }
 
 /** An export is untrusted like any other file, so it is redacted, and its chunk IDs are derived again. */
-async function* readExport(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<ReadResult> {
-  for await (const item of parseExport(bytes)) {
+async function* readExport(text: AsyncIterable<string>): AsyncGenerator<ReadResult> {
+  for await (const item of parseExport(text)) {
     if ('error' in item) yield item;
     else {
       const chunks = item.chunks.map((chunk) => ({
@@ -67,7 +78,7 @@ async function* readExport(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Rea
         title: redactText(chunk.title),
         text: redactText(chunk.text),
       }));
-      yield buildDocument({ ...redactJson(item.document), id: item.document.id }, chunks);
+      yield { ...buildDocument({ ...redactJson(item.document), id: item.document.id }, chunks), isImport: true };
     }
   }
 }

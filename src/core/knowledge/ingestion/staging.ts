@@ -7,7 +7,13 @@ import { deriveId } from '../../platform/store/hash.ts';
 
 /** A redacted, chunked document to store, or one to remove. `file` is an index into the job's files. */
 const StagedChange = z.union([
-  z.strictObject({ file: z.int(), ...ExportedDocument.shape }),
+  z.strictObject({
+    file: z.int(),
+    ...ExportedDocument.shape,
+    isImport: z.literal(true).optional(),
+    /** The IDs under which earlier files stored this ticket. */
+    replaces: z.array(z.string()).optional(),
+  }),
   z.strictObject({ file: z.int(), remove: z.string() }),
 ]);
 export type StagedChange = z.infer<typeof StagedChange>;

@@ -391,6 +391,8 @@ test('every route returns its declared response, and every change is audited', a
   const [{ id: document }] = (await call('list-knowledge-documents')).body.items as [{ id: string }];
   await call('get-knowledge-document', { document });
   await call('list-knowledge-chunks', { document });
+  await call('list-knowledge-files');
+  await call('remove-knowledge-file', {}, { body: { path: 'b.md' }, status: 202 });
   await call('remove-knowledge-document', { document }, { status: 202 });
   await call('start-knowledge-embeddings', {}, { status: 202 });
   await call('get-knowledge-embeddings');

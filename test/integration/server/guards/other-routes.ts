@@ -89,6 +89,7 @@ export const otherRoutes: Record<string, RouteId[]> = {
     'create-knowledge-job',
     'add-knowledge-document',
     'remove-knowledge-document',
+    'remove-knowledge-file',
     'start-knowledge-embeddings',
     'save-runbook',
     'activate-runbook',

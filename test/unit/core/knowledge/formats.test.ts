@@ -148,3 +148,13 @@ test('the sample corpus parses without errors or redactions and has every docume
   ).toEqual([]);
   expect(new Set(files.flatMap(({ documents }) => documents.map(({ type }) => type))).size).toBe(7);
 });
+
+test.for([
+  ['tickets-title-line.csv', { title: 'INC001: Card payments time out' }],
+  ['tickets-title-row.csv', { title: 'INC001: Card payments time out' }],
+  ['tickets-german.csv', { title: 'SHOP-1: Warenkorb stürzt ab', source: 'jira' }],
+  ['app-log.json', { type: 'log', sections: [{ text: expect.stringContaining('too many clients') }] }],
+] as const)('reads %s', async ([name, document]) => {
+  const bytes = readFileSync(new URL(`../../../fixtures/files/${name}`, import.meta.url));
+  expect(await parse(name, bytes)).toMatchObject({ documents: [document], errors: [] });
+});
