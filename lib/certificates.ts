@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { decodeText } from '../src/text/decode.ts';
 import { InvalidContextError } from './context.ts';
 
 /**
@@ -9,7 +10,9 @@ import { InvalidContextError } from './context.ts';
  */
 export function readCertificates(path: string): string {
   try {
-    const blocks = readFileSync(path, 'utf8').match(/-----BEGIN CERTIFICATE-----[^-]*(-----END CERTIFICATE-----)?/g);
+    const blocks = decodeText(readFileSync(path)).match(
+      /-----BEGIN CERTIFICATE-----[^-]*(-----END CERTIFICATE-----)?/g,
+    );
     if (blocks === null) throw new Error('it has no certificate');
     // Node.js only warns about an invalid certificate, and then ignores those after it.
     return blocks.map((block) => new X509Certificate(block).toString()).join('');

@@ -2,18 +2,18 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { Option } from 'commander';
 import { MendgateError } from '../contracts/common/errors.ts';
-import { readLimitedFile } from '../runtime/local/limited-reads.ts';
+import { readTextFile } from '../runtime/local/limited-reads.ts';
 
 const maxInputBytes = 32_000_000;
 
 /**
  * Reads a file argument, or stdin for `-`.
  *
- * @throws MendgateError `InvalidInput` if the file cannot be read or is too large.
+ * @throws MendgateError `InvalidInput` if the file cannot be read, is too large or is not text.
  */
-export function readInputBytes(file: string, maxBytes = maxInputBytes): Buffer {
+export function readInputText(file: string, maxBytes = maxInputBytes): string {
   try {
-    return readLimitedFile(file === '-' ? 0 : file, maxBytes);
+    return readTextFile(file === '-' ? 0 : file, maxBytes);
   } catch (error) {
     throw new MendgateError(
       'InvalidInput',
@@ -23,8 +23,8 @@ export function readInputBytes(file: string, maxBytes = maxInputBytes): Buffer {
   }
 }
 
-/** Reads a file argument, or stdin for `-`, as UTF-8. */
-export const readInputText = (file: string): string => readInputBytes(file).toString('utf8');
+/** Like `readInputText`, for a request body, which is sent as UTF-8. */
+export const readInputBytes = (file: string): Buffer => Buffer.from(readInputText(file));
 
 /**
  * Reads a setting's document from a file that has the document itself, or the output of `config get`. Invalid JSON is

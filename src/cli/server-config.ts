@@ -1,12 +1,12 @@
 import { dirname, resolve } from 'node:path';
 import type { Command, Option } from 'commander';
 import measureDistance from 'damerau-levenshtein';
-import { parse } from 'yaml';
 import * as z from 'zod';
 import { MendgateError } from '../contracts/common/errors.ts';
 import { locateDocs } from '../runtime/local/docs.ts';
 import { maxConfigBytes } from '../runtime/local/limited-reads.ts';
-import { collectValues, readInputBytes } from './options.ts';
+import { parseYaml } from '../shared/common/parse-yaml.ts';
+import { collectValues, readInputText } from './options.ts';
 
 /** An effective value, with secrets masked. */
 export interface ConfigEntry {
@@ -81,7 +81,7 @@ function readConfigFile(file: string, options: readonly Option[]): Map<string, u
   const known = new Map(options.map((option) => [option.attributeName(), option]));
   known.delete('config');
   const values = new Map<string, unknown>();
-  for (const [key, input] of Object.entries(parseYaml(file))) {
+  for (const [key, input] of Object.entries(readEntries(file))) {
     const option = known.get(key);
     if (option === undefined)
       throw new MendgateError('InvalidInput', `${file}: unknown key ${key}`, suggestKey(key, [...known.keys()]));
@@ -92,13 +92,13 @@ function readConfigFile(file: string, options: readonly Option[]): Map<string, u
   return values;
 }
 
-function parseYaml(file: string): Record<string, unknown> {
-  const text = readInputBytes(file, maxConfigBytes).toString();
+function readEntries(file: string): Record<string, unknown> {
+  const text = readInputText(file, maxConfigBytes);
   try {
     // Scalars stay text, as on the command line, so that a numeric client ID keeps all its digits.
-    return ConfigFile.parse(parse(text, { schema: 'failsafe', customTags: ['null'], logLevel: 'error' }) ?? {});
+    return ConfigFile.parse(parseYaml(text, { schema: 'failsafe', customTags: ['null'] }) ?? {});
   } catch (error) {
-    const reason = error instanceof z.ZodError ? 'expected keys and values' : (error as Error).message.split(':\n')[0];
+    const reason = error instanceof z.ZodError ? 'expected keys and values' : (error as Error).message;
     throw new MendgateError(
       'InvalidInput',
       `${file}: ${reason}`,

@@ -46,7 +46,7 @@ export function detectEncoding(bytes: Uint8Array): string | undefined {
   const text = new TextDecoder().decode(bytes);
   // An escape character before a bracket starts a color in a log.
   const start = text.slice(0, sampleLength);
-  const hasControls = count(start, /(?!\s)\p{Cc}(?!\[)/gu) > Math.max(1, start.length / 50);
+  const hasControls = count(start, /(?!\s)\p{Cc}(?!\[)/gu) > start.length / 50;
   const damaged = count(text, /\ufffd/g);
   // The detector rules out UTF-8 for one invalid byte, which logs often have.
   if (!hasControls && (damaged === 0 || damaged <= count(text, /[\u0080-\ufffc]/g))) return 'utf-8';
@@ -56,6 +56,9 @@ export function detectEncoding(bytes: Uint8Array): string | undefined {
 function detectOtherEncoding(bytes: Uint8Array): string | undefined {
   const [marked] = rankEncodings(bytes.subarray(0, sampleLength));
   if (marked === undefined) return undefined;
+  // Without a byte order mark, a few zero bytes make the detector take binary data for UTF-16.
+  const isSparse = /^utf-16[lb]e$/.test(marked.label) && bytes.filter((byte) => byte === 0).length < bytes.length / 4;
+  if (isSparse) return undefined;
   if (marked.score >= certainScore && marked.label !== 'ascii' && marked.label !== 'utf-8')
     return marked.label === 'utf-16' ? (bytes[0] === 0xfe ? 'utf-16be' : 'utf-16le') : marked.label;
   // ASCII says nothing about the encoding, and would outweigh a few words in another language.

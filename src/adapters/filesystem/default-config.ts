@@ -6,7 +6,7 @@ import { defaultPromptTag, insertDefaultPrompt } from '../../contracts/config/ll
 import { type DefaultConfig, SettingName, settingSchemas } from '../../contracts/config/settings.ts';
 import { PromptName } from '../../contracts/llm/call.ts';
 import { describeRemovedField, formatSettingIssues } from '../../views/config/removed-fields.ts';
-import { readLimitedFile } from '../shared/limited-file.ts';
+import { readTextFile } from '../shared/limited-file.ts';
 
 /**
  * Reads the default configuration from a Lambda layer. There is no fallback, because a layer contains every file.
@@ -80,7 +80,7 @@ function readPrompts(folder: string, fallback: string): unknown {
 
 function readOptionalFile(path: string): string | undefined {
   try {
-    return readLimitedFile(path).toString();
+    return readTextFile(path);
   } catch (error) {
     if (error instanceof Error && 'code' in error && (error.code === 'ENOENT' || error.code === 'ENOTDIR'))
       return undefined;

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { LRUCache } from 'lru-cache';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Secrets, SecretWriter } from '../../core/platform/ports/configuration.ts';
-import { readLimitedFile } from '../shared/limited-file.ts';
+import { readTextFile } from '../shared/limited-file.ts';
 import { assertSecretName } from '../shared/secret-name.ts';
 import { writePrivateFile } from './private-file.ts';
 
@@ -76,7 +76,7 @@ function getFileVersion(file: string): string {
 
 function readSecretFile(file: string): string[] {
   try {
-    return [readLimitedFile(file).toString()];
+    return [readTextFile(file)];
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
     throw error;

@@ -1,10 +1,11 @@
 import type { RequestOptions } from 'node:https';
 import { resolve } from 'node:path';
 import { KubeConfig } from '@kubernetes/client-node';
-import * as yaml from 'yaml';
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { isLocalhost } from '../../contracts/common/hosts.ts';
+import { parseYaml } from '../../shared/common/parse-yaml.ts';
+import { decodeText } from '../../text/decode.ts';
 import type { Connection } from './connection.ts';
 
 type KubeconfigSection = Readonly<Record<string, unknown>>;
@@ -109,7 +110,7 @@ async function loadContext(source: KubeconfigSource, context: string) {
   const kubeConfig = new KubeConfig();
   let rawConfig: z.infer<typeof KubeconfigFile>;
   try {
-    rawConfig = KubeconfigFile.parse(yaml.parse(bytes.toString('utf8'), { logLevel: 'silent' }));
+    rawConfig = KubeconfigFile.parse(parseYaml(decodeText(bytes), { scale: 4 }));
     // Pass the parsed value, so that the library uses exactly what is validated below.
     kubeConfig.loadFromString(JSON.stringify({ ...rawConfig, users: rawConfig.users?.map(withoutTokenFile) }));
     if (folder !== undefined) kubeConfig.makePathsAbsolute(folder);

@@ -1,4 +1,5 @@
 import { closeSync, openSync, readSync } from 'node:fs';
+import { decodeText } from '../../text/decode.ts';
 
 /** Parsing YAML takes many times the memory of its text. */
 export const maxConfigBytes = 1_000_000;
@@ -26,6 +27,10 @@ export function readLimitedFile(file: string | number, maxBytes = maxConfigBytes
     if (descriptor !== file) closeSync(descriptor);
   }
 }
+
+/** Like `readLimitedFile`, and decodes the text. It also throws if the encoding is uncertain. */
+export const readTextFile = (file: string | number, maxBytes?: number): string =>
+  decodeText(readLimitedFile(file, maxBytes));
 
 /** Importing `node:process` makes a pipe non-blocking, so a read fails if the writer is the slower one. */
 function readChunk(descriptor: number): Buffer {

@@ -91,9 +91,13 @@ async function selectExtractor(file: SnapshotFile): Promise<Extractor | 'empty' 
     const start = gunzipSync(head, { finishFlush: constants.Z_SYNC_FLUSH });
     const isTarName = /\.(?:tgz|tar\.gz)$/i.test(file.path);
     if (isTarName && file.bytes <= headBytes && isEmptyTar(start)) return 'empty';
-    return isTar(start) || isTarName ? (_, collector) => extractTar(gunzip(file), collector) : extractGzip;
+    // A tar file has zeros in its first header. A compressed export can have any name, and has none.
+    return isTar(start) || (isTarName && start.subarray(0, 512).includes(0))
+      ? (_, collector) => extractTar(gunzip(file), collector)
+      : extractGzip;
   }
   if (!/\.(?:tgz|tar|zip|7z|(?:tar|json|ya?ml)\.(?:gz|xz|bz2|zst))$/i.test(file.path)) return undefined;
+  if (/^\s*\{\s*"/.test(head.toString())) return undefined;
   if (file.bytes === 0) {
     // As for any other empty file, something is missing only if it is at the top or named after a kind.
     const [name = '', folder] = file.path.split('/').reverse();
@@ -117,7 +121,7 @@ const gunzip = (file: SnapshotFile): Readable =>
   pipeline(Readable.from(readChunks(file)), createGunzip(), ignoreResult);
 
 async function extractGzip(file: SnapshotFile, collector: Collector): Promise<void> {
-  const entry = collector.open(posix.basename(file.path, '.gz'));
+  const entry = collector.open(posix.basename(file.path).replace(/(?<=.)\.(?:(?:tar\.)?gz|tgz|tar|zip)$/i, ''));
   for await (const chunk of gunzip(file)) entry.write(chunk);
   entry.end();
 }

@@ -1,8 +1,10 @@
-import * as yaml from 'yaml';
+import { parseYamlDocuments } from '../../shared/common/parse-yaml.ts';
 import { decodeLeniently, decodeText, detectEncoding } from '../../text/decode.ts';
 
 /** Parsing 1 to 2 MB of YAML takes about a second and 100 MB of memory. */
 const maxYamlChars = 16 * 1024 * 1024;
+/** The reader's limits grow with a dump, by their usual amount for each part of this length. */
+const yamlCharsPerScale = 100_000;
 
 /** Parses a JSON or YAML file, detecting the format from its content. Errors are passed to `report`, not thrown. */
 export function parseDocuments(name: string, bytes: Uint8Array, report: (problem: string) => void): unknown[] {
@@ -13,7 +15,7 @@ export function parseDocuments(name: string, bytes: Uint8Array, report: (problem
   else if (!/\S/.test(text)) report('empty');
   else if (/^\s*[[{]/.test(text) || objectStart.exec(text)?.[0].startsWith('{'))
     return parseJsonDocuments(name, text, report);
-  else return parseYamlDocuments(text, report);
+  else return readYamlDocuments(text, report);
   return [];
 }
 
@@ -35,7 +37,7 @@ function parseJsonDocuments(name: string, text: string, report: (problem: string
   const multiple = parseConcatenatedJson(text, report);
   if (multiple !== undefined) return multiple;
   // A YAML flow mapping starts with the same character.
-  if (!name.toLowerCase().endsWith('.json')) return parseYamlDocuments(text, report);
+  if (!name.toLowerCase().endsWith('.json')) return readYamlDocuments(text, report);
   report('malformed JSON');
   return [];
 }
@@ -63,7 +65,7 @@ function parseConcatenatedJson(text: string, report: (problem: string) => void):
 }
 const indexOrEnd = (index: number, text: string): number => (index < 0 ? text.length : index);
 
-function parseYamlDocuments(text: string, report: (problem: string) => void): unknown[] {
+function readYamlDocuments(text: string, report: (problem: string) => void): unknown[] {
   if (text.length > maxYamlChars) {
     report(`YAML larger than ${maxYamlChars / 1048576} MB: create the dump with -o json`);
     return [];
@@ -71,19 +73,12 @@ function parseYamlDocuments(text: string, report: (problem: string) => void): un
   const documents: unknown[] = [];
   // Appended outputs of kubectl have no separator.
   const separated = text.replace(/^kind: \w*List\r?\nmetadata:.*\r?\n(?: .*\r?\n){0,5}(?=apiVersion: )/gm, '$&---\n');
-  try {
-    // Kubernetes uses YAML 1.1, which supports merge keys.
-    for (const document of yaml.parseAllDocuments(separated, {
-      logLevel: 'silent',
-      prettyErrors: false,
-      merge: true,
-    })) {
-      if ('errors' in document && document.errors.length > 0) report(`malformed: ${document.errors[0]?.code}`);
-      // Limits alias expansion (the "billion laughs" attack).
-      else documents.push(document.toJS({ maxAliasCount: 100 }));
-    }
-  } catch {
-    report('malformed');
+  const scale = Math.ceil(separated.length / yamlCharsPerScale);
+  // Kubernetes uses YAML 1.1, which supports merge keys.
+  for (const document of parseYamlDocuments(separated, { merge: true, scale }).documents) {
+    const [error] = document.errors;
+    if (error === undefined) documents.push(document.toJS());
+    else report(`malformed: ${error.code}`);
   }
   return documents;
 }

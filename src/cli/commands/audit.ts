@@ -1,5 +1,3 @@
-import { createReadStream } from 'node:fs';
-import { createInterface } from 'node:readline';
 import { Option } from 'commander';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type AuditEntry, tenantLogId } from '../../contracts/incidents/audit-log.ts';
@@ -11,6 +9,7 @@ import {
   readPublicKey,
   verifyLogs,
 } from '../../runtime/local/audit.ts';
+import { readTextFile } from '../../runtime/local/limited-reads.ts';
 import { sanitizeLine } from '../../text/text.ts';
 import { createLogReader, fetchLogPage } from '../client/log-reader.ts';
 import { findIncident } from '../client/lookup.ts';
@@ -48,7 +47,7 @@ export const auditCommand = defineCommand({
       options: [new Option('--public-key <file>', 'The public audit key that you saved, in PEM or DER')],
       examples: ['audit verify', 'audit verify audit.jsonl --public-key audit-key.pem'],
       async run({ data, args: { file } }, flags: { publicKey?: string }) {
-        const logs = file === undefined ? readAuditLogs(data) : await readChains(file);
+        const logs = file === undefined ? readAuditLogs(data) : readChains(file);
         const ownKey = () => (file === undefined ? readOwnPublicKey(data) : undefined);
         const publicKey = flags.publicKey === undefined ? ownKey() : readPublicKey(flags.publicKey);
         const source = file === undefined ? 'directory' : 'export';
@@ -86,12 +85,15 @@ function formatCheck(check: LogCheck): string {
   return `${colorize('green', 'OK    ')}  ${chain}  ${facts.filter(Boolean).join(', ')}`;
 }
 
+/** Below the length of the longest string. */
+const maxExportBytes = 500_000_000;
+
 /** Reads a JSON Lines file and groups its entries and signed heads by tenant and incident. */
-async function readChains(file: string): Promise<Map<string, AuditLogCopy>> {
+function readChains(file: string): Map<string, AuditLogCopy> {
   const chains = new Map<string, AuditLogCopy & { entries: unknown[] }>();
   let current = { tenant: file, incident: '' };
   try {
-    for await (const text of createInterface({ input: createReadStream(file), crlfDelay: Number.POSITIVE_INFINITY })) {
+    for (const text of readTextFile(file, maxExportBytes).split(/\r?\n/)) {
       if (text.trim() === '') continue;
       let entry: unknown = text;
       try {

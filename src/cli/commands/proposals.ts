@@ -70,7 +70,7 @@ function parseSeconds(value: string): number {
 
 async function readSubmission(file: string): Promise<SubmissionRequest> {
   const text = readInputText(file);
-  const { parse } = await import('yaml');
+  const { parseYaml } = await import('../../shared/common/parse-yaml.ts');
   const invalid = (message: string) =>
     new MendgateError(
       'InvalidInput',
@@ -79,9 +79,9 @@ async function readSubmission(file: string): Promise<SubmissionRequest> {
     );
   let value: unknown;
   try {
-    value = parse(text, { maxAliasCount: 0 });
+    value = parseYaml(text);
   } catch (error) {
-    throw invalid(String(error).replace(/:?\n.*/s, ''));
+    throw invalid((error as Error).message);
   }
   const parsed = SubmissionRequest.safeParse(value);
   if (!parsed.success) throw invalid(formatIssues(parsed.error));

@@ -1,4 +1,4 @@
-import { readFileSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import { Option } from 'commander';
 import type { RunbookDetails, SavedRunbook } from '../../contracts/api/runbooks.ts';
@@ -10,6 +10,7 @@ import { describeRunbookStep, formatRunbookProblem } from '../../views/runbooks/
 import { describeRunbookAudience, describeRunbookOrigin, describeRunbookStatus } from '../../views/runbooks/runbook.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { defineCommand } from '../define-command.ts';
+import { readInputText } from '../options.ts';
 import { colorizeDiff, printLine, printTable } from '../output/terminal.ts';
 import { formatMinute } from '../output/time.ts';
 import { listYamlFiles, runbookRunCommands } from './runbook-runs.ts';
@@ -210,7 +211,7 @@ async function importFile(client: ApiClient, file: string, options: ImportOption
   if (statSync(file).size > 4 * maxRunbookLength)
     throw new MendgateError('TooLarge', `longer than ${maxRunbookLength} characters`, 'Split the runbook.');
   const body = await client.call('save-runbook', {
-    body: { source: readFileSync(file, 'utf8'), select: parseNumbers(options.select) },
+    body: { source: readInputText(file), select: parseNumbers(options.select) },
   });
   if (options.activate)
     await client.call('activate-runbook', { params: { runbook: body.name }, body: { version: body.version } });

@@ -3,9 +3,9 @@
 import type { YAMLSeq } from 'yaml';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { RunbookCommand, RunbookDefinition, RunbookStep } from '../../contracts/runbooks/definition.ts';
+import { parseYamlDocument } from '../../shared/common/parse-yaml.ts';
 import { normalizeLine } from '../../text/text.ts';
 import { requireValidRunbook } from '../planning/runbooks/parse.ts';
-import { parseYamlDocument } from '../platform/common/parse-yaml.ts';
 import type { CommandGuard } from '../policy/command-guard/guard.ts';
 import { prepareCommand } from './runnable.ts';
 import { omitComments } from './syntax.ts';

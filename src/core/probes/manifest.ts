@@ -4,8 +4,8 @@ import * as z from 'zod';
 import { toDotPath } from 'zod/v4/core';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { listDependencies, listProbes, ServiceManifest } from '../../contracts/probes/manifest.ts';
+import { parseYamlDocument } from '../../shared/common/parse-yaml.ts';
 import { normalizeLine } from '../../text/text.ts';
-import { parseYamlDocument } from '../platform/common/parse-yaml.ts';
 
 /** Values for the variables of a manifest or Compose file. */
 export type Variables = Readonly<Record<string, string | undefined>>;
@@ -58,7 +58,7 @@ export function readYaml(source: string, file: string): { value: unknown; reject
     const shown = lines.slice(0, maxProblems).map((line) => normalizeLine(line, 500));
     return new MendgateError('InvalidInput', shown.join('\n  '), 'Correct the listed fields of the manifest.');
   };
-  const { document, lineCounter } = parseYamlDocument(source, { merge: true });
+  const { document, lineCounter } = parseYamlDocument(source);
   const locate = (offset: number) => {
     const { line, col } = lineCounter.linePos(offset);
     return `${file}:${line}:${col}`;

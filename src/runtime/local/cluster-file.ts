@@ -1,13 +1,14 @@
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { parse, stringify } from 'yaml';
+import { stringify } from 'yaml';
 import * as z from 'zod';
 import { createEvidenceSchema } from '../../adapters/evidence/registry.ts';
 import { getDataLayout } from '../../adapters/filesystem/layout.ts';
 import { writePrivateFile } from '../../adapters/filesystem/private-file.ts';
-import { readLimitedFile } from '../../adapters/shared/limited-file.ts';
+import { readTextFile } from '../../adapters/shared/limited-file.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import { ClusterConfig } from '../../contracts/deployment/clusters.ts';
+import { parseYaml } from '../../shared/common/parse-yaml.ts';
 import { locateDocs } from './docs.ts';
 
 const Evidence = createEvidenceSchema({ credentialFile: z.string().min(1).optional() });
@@ -38,7 +39,7 @@ export const readClusterFile = (file: string): LocalCluster[] =>
 
 function readYaml<T>(file: string, schema: z.ZodType<T>, guide: string): T {
   try {
-    return schema.parse(parse(readLimitedFile(file).toString(), { prettyErrors: false }));
+    return schema.parse(parseYaml(readTextFile(file)));
   } catch (error) {
     const reason = error instanceof z.ZodError ? formatIssues(error) : (error as Error).message;
     throw new MendgateError('InvalidInput', `${file}: ${reason}`, `See ${guide} for the format.`);

@@ -3,7 +3,7 @@ import { createClusterSources } from '../../adapters/evidence/client.ts';
 import { createKubernetesClusters } from '../../adapters/kubernetes/clusters.ts';
 import { serverLimits } from '../../adapters/kubernetes/connection.ts';
 import { createAddressProber } from '../../adapters/probes/network.ts';
-import { readLimitedFile } from '../../adapters/shared/limited-file.ts';
+import { readTextFile } from '../../adapters/shared/limited-file.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type ClusterConfig, clusterIdentities } from '../../contracts/deployment/clusters.ts';
 import { simulatedClusterId } from '../../contracts/deployment/simulation.ts';
@@ -42,7 +42,7 @@ export const listClusterSources = (configs: readonly LocalCluster[], id: string)
 
 function readCredentialFile(file: string): string {
   try {
-    return readLimitedFile(file).toString().trim();
+    return readTextFile(file).trim();
   } catch {
     throw new MendgateError(
       'Unauthorized',

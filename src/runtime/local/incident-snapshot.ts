@@ -5,6 +5,7 @@ import type { Assessment } from '../../contracts/remediation/verification.ts';
 import { assess } from '../../core/execution/verification/assess.ts';
 import { assessRelapse } from '../../core/execution/verification/relapse.ts';
 import { parseUntrustedJson, toValidationError } from '../../core/platform/common/parse-json.ts';
+import { decodeText } from '../../text/decode.ts';
 import { translateExport } from './earlier-exports.ts';
 
 const maxMegabytes = 256;
@@ -32,7 +33,8 @@ export async function readIncidentSnapshot(file: SnapshotFile): Promise<Incident
     'Export it again with `mendgate incidents evidence ID --export FILE`, and use the same version to read it.';
   try {
     if (file.bytes > limits.bytes) throw new MendgateError('TooLarge', `larger than ${maxMegabytes} MB`, hint);
-    const parsed = IncidentSnapshot.safeParse(translateExport(parseUntrustedJson(await file.read(), limits)));
+    const json = Buffer.from(decodeText(await file.read()));
+    const parsed = IncidentSnapshot.safeParse(translateExport(parseUntrustedJson(json, limits)));
     if (parsed.success) return parsed.data;
     throw toValidationError(parsed.error, hint);
   } catch (error) {

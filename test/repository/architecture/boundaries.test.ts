@@ -141,6 +141,7 @@ function findViolations(path: string, text: string): string[] {
       );
     }
     if (path === 'src/text/decode.ts') return specifier === 'jschardet';
+    if (path === 'src/shared/common/parse-yaml.ts') return specifier === 'yaml';
     if (base.includes(rule.module)) return specifier === 'zod';
     return !(/^src\/(core|asl)\//.test(path) && ioPackages.test(specifier));
   };

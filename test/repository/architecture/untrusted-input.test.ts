@@ -10,14 +10,7 @@ const gitops = 'src/core/planning/gitops/';
 /** These run only in a parser process, as the test of their entry points below shows. */
 const parserTasks = ['src/core/knowledge/formats/', 'src/core/knowledge/ingestion/export-format.ts', `${gitops}proof/`];
 /** These read only files that the user of the CLI or the operator names. */
-const operatorFiles = [
-  'src/cli/',
-  'src/adapters/snapshot/',
-  'src/adapters/kubernetes/kubeconfig.ts',
-  'src/runtime/local/backup/',
-  'src/runtime/local/cluster-file.ts',
-  'src/runtime/local/provisioning/file.ts',
-];
+const operatorFiles = ['src/cli/', 'src/adapters/snapshot/', 'src/runtime/local/backup/'];
 
 test.each([
   {
@@ -28,7 +21,7 @@ test.each([
   {
     use: 'parseYamlDocuments',
     raw: /import (\* as \w+|\w+|\{[^}]*\b(parse\w*|Parser|Composer|Lexer)\b[^}]*\}) from 'yaml'|import\('yaml'\)/,
-    boundary: ['src/core/platform/common/parse-yaml.ts'],
+    boundary: ['src/shared/common/parse-yaml.ts'],
   },
   {
     use: 'a parser task to inflate or unpack',

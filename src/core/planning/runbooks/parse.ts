@@ -2,9 +2,9 @@ import { type Document, isMap, isNode, isScalar, visit } from 'yaml';
 import type * as z from 'zod';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { maxRunbookLength, RunbookDefinition, type RunbookProblem } from '../../../contracts/runbooks/definition.ts';
+import { parseYamlDocument } from '../../../shared/common/parse-yaml.ts';
 import { controlCharacters, normalizeLine } from '../../../text/text.ts';
 import { formatRunbookProblem } from '../../../views/runbooks/definition.ts';
-import { parseYamlDocument } from '../../platform/common/parse-yaml.ts';
 import { findLiteralCredential } from '../../platform/common/redaction.ts';
 import type { CommandGuard } from '../../policy/command-guard/guard.ts';
 import { type Issue, validateDefinition } from './validate.ts';
@@ -83,9 +83,8 @@ function findSyntaxErrors(source: string, document: Document): LocatedIssue[] {
     return [toError(`too long: found ${source.length} characters, max ${maxRunbookLength}`)];
   const errors = [...document.errors, ...document.warnings].map(({ message, pos }) => toError(message, pos[0]));
   if (errors.length > 0) return errors;
-  // A reviewer must be able to read what runs where it runs.
+  // A reviewer must be able to read what runs.
   visit(document, {
-    Alias: (_, { range }) => void errors.push(toError('aliases are not supported: repeat the value', range?.[0])),
     Scalar(_, { value, range }) {
       if (String(value).search(controlCharacters) >= 0)
         errors.push(toError('remove the control characters', range?.[0]));

@@ -2,7 +2,7 @@ import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { parseEnv } from 'node:util';
 import { getCheckedLayout } from '../../../adapters/filesystem/layout.ts';
-import { readLimitedFile } from '../../../adapters/shared/limited-file.ts';
+import { readTextFile } from '../../../adapters/shared/limited-file.ts';
 import { systemClock } from '../../../adapters/shared/system-clock.ts';
 import { openDatabase, openDatabaseReadOnly } from '../../../adapters/store/sqlite/database.ts';
 import { createSqliteStore } from '../../../adapters/store/sqlite/store.ts';
@@ -31,7 +31,7 @@ export interface SettingsLocation {
 export function readVariables(directory: string): NodeJS.ProcessEnv {
   const file = join(directory, '.env');
   const exists = statSync(file, { throwIfNoEntry: false })?.isFile();
-  return { ...(exists && parseEnv(readLimitedFile(file).toString())), ...process.env };
+  return { ...(exists && parseEnv(readTextFile(file))), ...process.env };
 }
 
 /** Parses the text of a manifest file. The directories of command probes are relative to that file. */

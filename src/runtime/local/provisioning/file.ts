@@ -1,7 +1,7 @@
 // The users, webhooks and channels that a deployment declares. Its secrets are references to environment variables.
-import { parse } from 'yaml';
+
 import * as z from 'zod';
-import { readLimitedFile } from '../../../adapters/shared/limited-file.ts';
+import { readTextFile } from '../../../adapters/shared/limited-file.ts';
 import { AlertSource } from '../../../contracts/alerts/alert.ts';
 import { Webhook } from '../../../contracts/alerts/webhook.ts';
 import { UserId } from '../../../contracts/api/users.ts';
@@ -10,6 +10,7 @@ import { Role } from '../../../contracts/auth/user.ts';
 import { ChannelSpec } from '../../../contracts/channels/channel.ts';
 import { formatIssues, MendgateError } from '../../../contracts/common/errors.ts';
 import { Name } from '../../../contracts/connectors/credential.ts';
+import { parseYaml } from '../../../shared/common/parse-yaml.ts';
 import { ownerUserId } from '../bootstrap.ts';
 import { locateDocs } from '../docs.ts';
 
@@ -87,7 +88,7 @@ export type Provisioning = z.infer<ReturnType<typeof createSchema>>;
  */
 export function readProvisioningFile(file: string, env: NodeJS.ProcessEnv): Provisioning {
   try {
-    return createSchema(env).parse(parse(readLimitedFile(file).toString(), { prettyErrors: false }) ?? {});
+    return createSchema(env).parse(parseYaml(readTextFile(file)) ?? {});
   } catch (error) {
     const reason = error instanceof z.ZodError ? formatIssues(error) : (error as Error).message;
     const guide = locateDocs('docs/guides/self-host.md#declare-users-webhooks-and-channels');

@@ -182,7 +182,7 @@ describe('edge cases', () => {
     expect(unreadable).toMatchObject([
       { source: expect.stringMatching(/^folder d\/d/), reason: 'deeper than 12 folders: not read' },
       { source: 'file dump.tar.gz', reason: expect.stringContaining('extract it first') },
-      { source: 'file bomb.yaml', reason: 'malformed' },
+      { source: 'file bomb.yaml', reason: 'malformed: RESOURCE_EXHAUSTION' },
       { source: 'file nested.json', reason: 'Pod: nested too deeply' },
     ]);
   });

@@ -2,9 +2,9 @@
 
 import type { FieldPath } from '../../../../contracts/changes/change.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { parseYamlDocuments } from '../../../../shared/common/parse-yaml.ts';
 import { type Field, listFields, listValues, toFieldId } from '../../../evidence/changes/fields.ts';
 import type { Entry } from '../../../evidence/settings/syntax.ts';
-import { parseYamlDocuments } from '../../../platform/common/parse-yaml.ts';
 
 const labelKey = /(?:name|key|path)$/i;
 const valueKey = /value$/i;

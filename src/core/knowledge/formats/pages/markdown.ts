@@ -1,7 +1,7 @@
 import escapeHtml from 'escape-html';
 import { Marked, type RendererObject, type TokenizerObject } from 'marked';
 import * as z from 'zod';
-import { parseYamlDocument } from '../../../platform/common/parse-yaml.ts';
+import { parseYamlDocument } from '../../../../shared/common/parse-yaml.ts';
 import { createPlaceholderTest, type HtmlPage } from './html.ts';
 
 const Scalar = z.union([z.string(), z.array(z.string()).transform((items) => items.join(', '))]);

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { copyAsJson, isRecord, type Json } from '../../../../contracts/common/json.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
-import { parseYamlDocuments } from '../../../platform/common/parse-yaml.ts';
+import { parseYamlDocuments } from '../../../../shared/common/parse-yaml.ts';
 import { cannotRender } from './tree.ts';
 
 const Name = z.union([z.string(), z.number().transform(String)]).optional();

@@ -1,9 +1,9 @@
 import { createTwoFilesPatch, diffLines, FILE_HEADERS_ONLY } from 'diff';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import type { CommitFiles, SourceEdit } from '../../../../contracts/gitops/source.ts';
+import { parseYamlDocuments } from '../../../../shared/common/parse-yaml.ts';
 import { formatFieldPath } from '../../../../views/changes/change.ts';
 import { createMasker } from '../../../platform/common/masking.ts';
-import { parseYamlDocuments } from '../../../platform/common/parse-yaml.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
 import { hashJson } from '../../../platform/store/hash.ts';
 import { diffSource, readField } from '../../source-changes.ts';

@@ -16,9 +16,9 @@ import {
 } from 'yaml';
 import { copyAsJson, type Json } from '../../../../contracts/common/json.ts';
 import type { FieldPath } from '../../../../contracts/gitops/source.ts';
+import { parseYamlDocuments } from '../../../../shared/common/parse-yaml.ts';
 import { formatFieldPath } from '../../../../views/changes/change.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
-import { parseYamlDocuments } from '../../../platform/common/parse-yaml.ts';
 import { findElement, readField, withField } from '../../source-changes.ts';
 import { cannotEdit } from './checkout.ts';
 

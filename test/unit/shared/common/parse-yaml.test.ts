@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { parseYamlDocument, parseYamlDocuments } from '../../../../../src/core/platform/common/parse-yaml.ts';
-import { createYamlCases } from '../../../../support/builders/worst-case-inputs.ts';
+import { parseYaml, parseYamlDocument, parseYamlDocuments } from '../../../../src/shared/common/parse-yaml.ts';
+import { createYamlCases } from '../../../support/builders/worst-case-inputs.ts';
 
 const cases = createYamlCases(80_000);
 
@@ -38,4 +38,10 @@ test.each([
 ])('reports %j with its line', (source, code, line) => {
   const { document, lineCounter } = parseYamlDocument(source);
   expect(document.errors.map((error) => [error.code, lineCounter.linePos(error.pos[0]).line])).toEqual([[code, line]]);
+});
+
+test('applies anchors and merge keys, and allows a separator at the end', () => {
+  expect(parseYaml('a: &a {x: 1, y: 2}\nb: {<<: *a, y: 3}\n---\n')).toEqual({ a: { x: 1, y: 2 }, b: { x: 1, y: 3 } });
+  expect(parseYaml('# Saved on a Mac\ra: 1\r')).toEqual({ a: 1 });
+  expect(() => parseYaml('a: &a 1\nb:\n  <<: *a')).toThrow('must be a mapping, or a list of mappings at line 3');
 });
