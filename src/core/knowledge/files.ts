@@ -95,9 +95,10 @@ async function moveTicket(
   stored: Stored<DocumentRecord>,
   files: string[],
 ): Promise<void> {
-  const { document: previous } = stored.value;
+  const { document: previous, chunkIds } = stored.value;
   const document = { ...previous, path: `${files.at(-1)}#${previous.metadata.id}`.slice(0, 1024) };
-  const chunks = await loadChunks(knowledge, tenant, document.id);
+  // The index can still list chunks that were removed a moment ago.
+  const chunks = (await loadChunks(knowledge, tenant, document.id)).filter(({ id }) => chunkIds.includes(id));
   await knowledge.upsert(
     tenant,
     chunks.map((chunk) => ({ chunk: { ...chunk, document: toDocumentRef(document) } })),

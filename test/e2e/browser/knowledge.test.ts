@@ -64,6 +64,16 @@ test('dropped files of every format are stored, and duplicates and bad files are
   await page.getByRole('checkbox', { name: 'Replace earlier files' }).check();
   await dropFiles(page, namesake);
   await page.getByRole('row', { name: 'notes.md updated' }).waitFor();
+
+  await page.getByRole('button', { name: 'Options for ticket exports' }).click();
+  await page.getByLabel('Key column').fill('Ref');
+  await dropFiles(page, { 'desk.csv': 'Ref,Title\nA-1,Disk full\nA-2,Pool stuck\n' });
+  await page.getByRole('row', { name: 'desk.csv added 2 documents added' }).waitFor();
+  await page.getByRole('tab', { name: 'Files' }).click();
+  const file = page.getByRole('table', { name: 'Files', exact: true }).getByRole('row', { name: 'desk.csv' });
+  await file.getByRole('button', { name: 'Delete desk.csv' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
+  await file.waitFor({ state: 'detached' });
 });
 
 test('a search result opens a long document at its passage, until the document is deleted', async () => {

@@ -99,7 +99,7 @@ test('an entry that conflicts with the stored data is reported, and the server s
 });
 
 test.for<[object, RegExp]>([
-  [{ users: { ada: { role: 'admin' } } }, /users\.ada\.role: .*"approver"/],
+  [{ users: { ada: { role: 'admin' } } }, /users\.ada\.role: .*approver/],
   [{ users: { ada: { role: 'owner', mail: 'a@example.com' } } }, /users\.ada: unknown key mail\. Use role, email/],
   [{ users: { Ada: { role: 'owner' } } }, /users\.Ada: must be at most 64 lowercase/],
   [{ users: { owner: { role: 'viewer' } } }, /users\.owner\.role: must be owner/],

@@ -118,6 +118,7 @@ const sampleFields = {
   version: 1,
   granted: true,
   tier: 'cheap',
+  path: 'absent.md',
   roles: [],
 };
 
