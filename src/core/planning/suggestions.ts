@@ -77,7 +77,7 @@ export function suggestRemediations(
     ...listOptionalFixes(context),
     ...(record.probes ? [] : listAdvisedFixes(advised, derived, context)),
   ]);
-  return [...suggestions].map((item, index) => (index === 0 ? stripLeadingOr(item) : item));
+  return [...suggestions];
 }
 
 /** Whether a fix does what advice for an action would. A revert is how the rules roll back. */
@@ -251,12 +251,6 @@ function checkRollbackAdvice(context: FindingContext, named: unknown): string | 
   // The advice then says to make the change at the source.
   return refusals.find(({ rule }) => rule !== 'operator')?.message ?? advice;
 }
-
-/** Rewords an alternative ("Or ...") that has become the first suggestion. */
-const stripLeadingOr = ({ message, ...fields }: SuggestedAction): SuggestedAction =>
-  message === undefined
-    ? fields
-    : { ...fields, message: message.replace(/^Or (\w)/, (_, letter: string) => letter.toUpperCase()) };
 
 /** Raises low risk to medium for a StatefulSet, whose pods have their own data and are not interchangeable. */
 function getRisk(id: string, { kind }: Target): Risk {

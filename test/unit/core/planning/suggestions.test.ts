@@ -54,11 +54,6 @@ test.each<[string, Recommendations[number], string[]]>([
   expect(others).toMatchObject(options.map((message) => ({ message, onRequest: true, executable: false })));
 });
 
-test('strips a leading "Or" from the first suggestion', () => {
-  const [first] = listAdvice({ ...cart, kind: 'Job' }, { id: 'escalate', message: 'Or contact the owner' });
-  expect(first).toBe('Contact the owner');
-});
-
 test('lists escalation last among default recommendations', () => {
   const analysis = {
     ...stuckRollout(),

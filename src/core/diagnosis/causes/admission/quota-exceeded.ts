@@ -110,6 +110,6 @@ function recommend({ namespace }: WorkloadView, { quota, resources }: ExceededQu
     /cpu|memory|storage\b(?!\.)|requests\./.test(list)
       ? { id: 'workload.set-resources', message: `Reduce ${list} per pod if actual usage allows` }
       : { id: 'escalate', message: `Check which ${list} in the namespace can be deleted` },
-    { id: 'quota.set-limits', message: `Or raise ${list} in quota ${quota}` },
+    { id: 'quota.set-limits', message: `Raise ${list} in quota ${quota}` },
   ];
 }

@@ -57,7 +57,7 @@ export const quotaTooSmall = defineCause({
           id: 'quota.set-limits',
           message: `Raise the exceeded quota limits: ${shortages.map(formatQuotaShortage).join('; ') || 'see its status'}`,
         },
-        { id: 'workload.scale', message: 'Or run fewer pods in this namespace' },
+        { id: 'workload.scale', message: 'Run fewer pods in this namespace' },
       ],
     });
   },

@@ -56,7 +56,7 @@ export const outsideLimitRange = defineCause({
               ? `Set requests and limits within the LimitRange: ${bounds.join(', ')}`
               : "Set an explicit limit for each request: the namespace's default limit is lower than the request",
         },
-        { id: 'quota.set-limits', message: 'Or widen the LimitRange if it should not restrict this workload' },
+        { id: 'quota.set-limits', message: 'Widen the LimitRange if it should not restrict this workload' },
       ],
     });
   }),
@@ -150,7 +150,7 @@ export const resourcesRequired = defineCause({
           id: 'workload.set-resources',
           message: `Set ${resources.join(', ') || 'requests and limits'} on every container, as required by quota ${quota}`,
         },
-        { id: 'quota.set-limits', message: 'Or add a LimitRange with defaults to the namespace' },
+        { id: 'quota.set-limits', message: 'Add a LimitRange with defaults to the namespace' },
       ],
     });
   }),

@@ -69,7 +69,7 @@ export const imageNotFound = defineCause({
                 id: 'workload.set-image',
                 message: `Set the image of ${first.spec.name} to ${lastGood.image}, the last working image`,
               },
-              { id: 'workload.roll-back', message: `Or roll back to revision ${lastGood.revision.number}` },
+              { id: 'workload.roll-back', message: `Roll back to revision ${lastGood.revision.number}` },
             ],
       pods: affected.map((pull) => pull.pod),
     });

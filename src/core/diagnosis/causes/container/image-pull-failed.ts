@@ -83,7 +83,7 @@ const rules: readonly Rule[] = [
     recommend: ({ image }) => [
       { id: 'workload.set-pull-secret', message: `Authenticate to ${getRegistry(image)} to get a higher rate limit` },
       { id: 'workload.set-image', message: 'Pull the image from a mirror' },
-      { id: 'escalate', message: 'Or wait: the kubelet retries automatically' },
+      { id: 'escalate', message: 'Wait: the kubelet retries automatically' },
     ],
     fixes: [askForPullSecret],
   },
@@ -105,7 +105,7 @@ const rules: readonly Rule[] = [
         id: 'escalate',
         message: `Check DNS, proxy settings, routing and certificates from ${pod.spec.nodeName ?? 'the node'} to ${getRegistry(image)}`,
       },
-      { id: 'workload.set-image', message: 'Or pull the image from a registry that the nodes can reach' },
+      { id: 'workload.set-image', message: 'Pull the image from a registry that the nodes can reach' },
     ],
     producedBy: ['image', 'imagePullPolicy'],
     fixes: [askForImage('registry')],
@@ -177,7 +177,7 @@ const rules: readonly Rule[] = [
       },
       // Planning replaces this with a warning if that revision is seen to fail.
       ...(earlier.length > 0 && !findLastGoodRevision(earlier)
-        ? [{ id: 'workload.roll-back', message: 'Or roll back to the previous revision' } as const]
+        ? [{ id: 'workload.roll-back', message: 'Roll back to the previous revision' } as const]
         : []),
     ],
     producedBy: ['image', 'imagePullSecrets', ...templateFields.account],

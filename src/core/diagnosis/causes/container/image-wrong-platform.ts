@@ -43,7 +43,7 @@ export const imageWrongPlatform = defineCause({
       { id: 'workload.set-image', message: `Use a build of ${image} for ${platform ?? 'the node platform'}` },
       {
         id: 'workload.set-scheduling',
-        message: 'Or schedule the pods on nodes that match the image (label kubernetes.io/arch)',
+        message: 'Schedule the pods on nodes that match the image (label kubernetes.io/arch)',
       },
     ];
     return createFinding({

@@ -93,7 +93,7 @@ export const listenAddressMismatch = defineCause({
             : [
                 {
                   id: 'workload.set-probe' as const,
-                  message: `Or change the ports, probes and Services of ${name} to ${actualPort}`,
+                  message: `Change the ports, probes and Services of ${name} to ${actualPort}`,
                 },
               ]),
         ],

@@ -47,7 +47,7 @@ export const processExits = defineCause({
       recommendations: [
         { id: 'workload.set-command', message: `Give ${name} a command that stays in the foreground` },
         ...recommendRollback(view.earlier),
-        { id: 'escalate', message: 'Or use a Job if the process is meant to run to completion' },
+        { id: 'escalate', message: 'Use a Job if the process is meant to run to completion' },
       ],
       pods: exited.map((item) => item.pod),
     });

@@ -51,7 +51,7 @@ const startErrorRules: readonly StartErrorRule[] = [
         id: 'workload.set-security-context',
         message: `Set runAsUser of ${spec.name} to a non-zero UID that the image supports`,
       },
-      { id: 'workload.set-image', message: 'Or use an image with a numeric, non-zero USER; keep runAsNonRoot' },
+      { id: 'workload.set-image', message: 'Use an image with a numeric, non-zero USER; keep runAsNonRoot' },
     ],
     producedBy: ['securityContext', 'image', ...templateFields.volumes],
     fixes: [
@@ -219,6 +219,6 @@ function recommendRollback(rule: StartErrorRule, view: WorkloadView, { spec }: P
   const serializeEntrypoint = (item: typeof previous) => JSON.stringify([item?.image, item?.command, item?.args]);
   if (serializeEntrypoint(previous) === serializeEntrypoint(current)) return [];
   return [
-    { id: 'workload.roll-back', message: `Or roll back to revision ${lastGood.number}, which started successfully` },
+    { id: 'workload.roll-back', message: `Roll back to revision ${lastGood.number}, which started successfully` },
   ];
 }

@@ -67,7 +67,7 @@ export const matchesNoNode = defineCause({
         { id: 'workload.set-scheduling', message: 'Restore the previous nodeSelector, or label the intended nodes' },
         {
           id: 'workload.roll-back',
-          message: `Or roll back to revision ${previous.number}`,
+          message: `Roll back to revision ${previous.number}`,
           params: { revision: previous.number },
         },
       ],

@@ -47,7 +47,7 @@ export const rolloutPaused = defineCause({
       facts: {},
       recommendations: [
         { id: 'rollout.resume', message: 'Resume the rollout' },
-        { id: 'workload.roll-back', message: 'Or roll back the pending change if the pause was intentional' },
+        { id: 'workload.roll-back', message: 'Roll back the pending change if the pause was intentional' },
       ],
     });
   }),

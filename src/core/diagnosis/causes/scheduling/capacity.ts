@@ -63,7 +63,7 @@ export const capacityCauses: readonly Cause[] = [
                 message: `Lower the ${resource} request to match actual usage, well below ${largest}`,
                 params: { resource, below: largest },
               },
-          { id: 'escalate', message: `Or add a node with at least ${request} ${resource}` },
+          { id: 'escalate', message: `Add a node with at least ${request} ${resource}` },
         ],
       };
     },
@@ -101,8 +101,8 @@ export const capacityCauses: readonly Cause[] = [
             : [{ from: citeObject(view.object), message: `requests ${request} ${resource}${room}` }],
         recommendations: [
           { id: 'escalate', message: suggestCapacity(view, 'Add nodes, or scale down less important workloads') },
-          { id: 'workload.set-resources', message: `Or lower the ${resource} request to match actual usage` },
-          { id: 'workload.scale', message: 'Or reduce the replica count' },
+          { id: 'workload.set-resources', message: `Lower the ${resource} request to match actual usage` },
+          { id: 'workload.scale', message: 'Reduce the replica count' },
         ],
       };
     },
@@ -126,7 +126,7 @@ export const capacityCauses: readonly Cause[] = [
       lines: [],
       recommendations: [
         { id: 'escalate', message: suggestCapacity(view, 'Add nodes, or raise maxPods in the kubelet configuration') },
-        { id: 'workload.scale', message: 'Or reduce the replica count' },
+        { id: 'workload.scale', message: 'Reduce the replica count' },
       ],
     }),
   }),

@@ -109,7 +109,7 @@ export const missingClassCauses: readonly Cause[] = rules.map((rule) => {
                 : `Set ${rule.field} to ${suggestion}`,
             ...(suggestion === undefined ? {} : { params: { [rule.field]: suggestion } }),
           },
-          { id: 'reference.create', message: `Or create the ${rule.kind} ${name}` },
+          { id: 'reference.create', message: `Create the ${rule.kind} ${name}` },
         ],
         pods: view.pods,
       });

@@ -106,7 +106,7 @@ export const nodeConstraintCauses: readonly Cause[] = [
             message: `${similarToleration === undefined ? 'Add' : 'Correct'} the toleration for ${text} if the workload should run on these nodes`,
             params: { taint: text },
           },
-          { id: 'escalate', message: `Or remove the taint ${taint.key} from the nodes if it is unintended` },
+          { id: 'escalate', message: `Remove the taint ${taint.key} from the nodes if it is unintended` },
         ],
       };
     },
@@ -192,7 +192,7 @@ export const nodeConstraintCauses: readonly Cause[] = [
             id: 'workload.set-scheduling',
             message: `Allow the pod to run on nodes that can access volume ${name}: ${where}`,
           },
-          { id: 'escalate', message: `Or add a node that can access the volume. Do not delete the volume` },
+          { id: 'escalate', message: `Add a node that can access the volume. Do not delete the volume` },
         ],
       };
     },
@@ -243,7 +243,7 @@ function recommendSelectorFix(
           message: `Use ${key}=${suggestion} instead, which matches existing nodes`,
           params: { key, value: suggestion },
         };
-  return [change, { id: 'escalate', message: `Or add or label a node to match ${required}` }];
+  return [change, { id: 'escalate', message: `Add or label a node to match ${required}` }];
 }
 
 const unpin = ({ template }: WorkloadContext): Option[0] =>

@@ -47,7 +47,7 @@ export const podConflictCauses: readonly Cause[] = [
             ? [{ id: 'workload.scale', message: `Scale down to one replica per eligible ${domain}` } as const]
             : []),
           { id: 'workload.set-scheduling', message: 'Make the anti-affinity preferred instead of required' },
-          { id: 'escalate', message: 'Or add a node' },
+          { id: 'escalate', message: 'Add a node' },
         ],
       };
     },
@@ -83,7 +83,7 @@ export const podConflictCauses: readonly Cause[] = [
               ? 'Correct the topology key'
               : `Set whenUnsatisfiable to ScheduleAnyway, or exclude tainted nodes with nodeTaintsPolicy: Honor`,
           },
-          { id: 'escalate', message: 'Or add nodes to the domain with the fewest replicas' },
+          { id: 'escalate', message: 'Add nodes to the domain with the fewest replicas' },
         ],
       };
     },

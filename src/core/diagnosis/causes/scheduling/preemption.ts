@@ -49,7 +49,7 @@ export const podsPreempted = defineCause({
           id: 'workload.set-scheduling',
           message: 'Raise the priority of this workload, or lower the priority of the preempting pods',
         },
-        { id: 'escalate', message: 'Or add nodes so that both workloads fit' },
+        { id: 'escalate', message: 'Add nodes so that both workloads fit' },
       ],
       pods: view.problems.map((problem) => problem.pod),
     });

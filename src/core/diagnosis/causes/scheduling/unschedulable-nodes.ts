@@ -97,7 +97,7 @@ const rules: readonly NodeRule[] = [
         message: `Remove the taint ${taint} from ${names} if it is unintended`,
         params: { nodes, taint },
       },
-      { id: 'workload.set-scheduling', message: `Or add a toleration for ${taint} to the affected workloads` },
+      { id: 'workload.set-scheduling', message: `Add a toleration for ${taint} to the affected workloads` },
     ],
   },
 ];

@@ -24,7 +24,7 @@ export const volumeBindingCauses: readonly Cause[] = [
       facts: { volume },
       recommendations: [
         { id: 'pvc.recreate', message: 'Recreate the PVC with the correct volumeName, or without one' },
-        { id: 'escalate', message: `Or create PersistentVolume ${volume}` },
+        { id: 'escalate', message: `Create PersistentVolume ${volume}` },
       ],
     }),
   }),
@@ -61,7 +61,7 @@ export const volumeBindingCauses: readonly Cause[] = [
               ? `If the data is still needed, update spec.claimRef of ${volume.metadata.name} to reference the new PVC`
               : `If PVC ${owner} was deleted and its data may be reused, clear spec.claimRef on the volume`,
           },
-          { id: 'pvc.recreate', message: 'Or recreate the PVC for a different volume' },
+          { id: 'pvc.recreate', message: 'Recreate the PVC for a different volume' },
         ],
       };
     },
@@ -100,7 +100,7 @@ export const volumeBindingCauses: readonly Cause[] = [
                 ? 'Recreate the PVC with a StorageClass that supports dynamic provisioning'
                 : `Recreate the PVC to match volume ${name}`,
           },
-          { id: 'escalate', message: `Or create a matching PersistentVolume: ${formatRequest(pvc)}` },
+          { id: 'escalate', message: `Create a matching PersistentVolume: ${formatRequest(pvc)}` },
         ],
       };
     },

@@ -46,7 +46,7 @@ const rules: readonly UsageRule[] = [
       ...(isExpandable(cluster, candidate) === false
         ? []
         : [{ id: 'pvc.expand', message: `Expand PVC ${candidate.metadata.name}. This cannot be undone` } as const]),
-      { id: 'escalate', message: 'Or delete or move data that is no longer needed' },
+      { id: 'escalate', message: 'Delete or move data that is no longer needed' },
     ],
     fixes: [
       {

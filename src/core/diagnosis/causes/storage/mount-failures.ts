@@ -76,7 +76,7 @@ const rules: readonly MountRule[] = [
         id: 'workload.set-volumes',
         message: 'Correct the path or type of the hostPath volume (DirectoryOrCreate creates the directory)',
       },
-      { id: 'escalate', message: 'Or create the path on the nodes' },
+      { id: 'escalate', message: 'Create the path on the nodes' },
     ],
     producedBy: templateFields.volumes,
   },

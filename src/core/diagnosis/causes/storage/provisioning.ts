@@ -39,7 +39,7 @@ export const provisioningCauses: readonly Cause[] = [
             message: `Recreate the PVC with ${suggestion === undefined ? 'a class that exists' : `class ${suggestion}`}: storageClassName is immutable`,
             ...(suggestion === undefined ? {} : { params: { className: suggestion } }),
           },
-          { id: 'reference.create', message: `Or create StorageClass ${className}` },
+          { id: 'reference.create', message: `Create StorageClass ${className}` },
         ],
       };
     },
@@ -73,7 +73,7 @@ export const provisioningCauses: readonly Cause[] = [
       facts: {},
       recommendations: [
         { id: 'escalate', message: 'Mark a StorageClass as the default. The PVC will use it automatically' },
-        { id: 'pvc.recreate', message: 'Or recreate the PVC with an explicit storageClassName' },
+        { id: 'pvc.recreate', message: 'Recreate the PVC with an explicit storageClassName' },
       ],
     }),
     fixes: [
@@ -105,7 +105,7 @@ export const provisioningCauses: readonly Cause[] = [
           id: 'escalate',
           message: 'Contact the storage administrator with the provisioner error shown in the evidence',
         },
-        { id: 'pvc.recreate', message: 'Or recreate the PVC with settings that the provisioner supports' },
+        { id: 'pvc.recreate', message: 'Recreate the PVC with settings that the provisioner supports' },
       ],
     }),
   }),

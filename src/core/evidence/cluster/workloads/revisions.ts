@@ -107,7 +107,5 @@ export const findLastGoodRevision = (earlier: readonly Revision[]): Revision | u
 export function recommendRollback(earlier: readonly Revision[]): Recommendation[] {
   const lastGood = findLastGoodRevision(earlier);
   if (lastGood === undefined) return [];
-  return [
-    { id: 'workload.roll-back', message: `Or roll back to revision ${lastGood.number}, the last working revision` },
-  ];
+  return [{ id: 'workload.roll-back', message: `Roll back to revision ${lastGood.number}, the last working revision` }];
 }

@@ -116,7 +116,7 @@ describe('application errors', () => {
     );
     expect(first?.recommendations?.at(-1)).toEqual({
       id: 'workload.roll-back',
-      message: 'Or roll back to revision 1, the last working revision',
+      message: 'Roll back to revision 1, the last working revision',
     });
   });
 

@@ -123,7 +123,7 @@ describe('container start errors', () => {
       facts: { container: 'app', name: 'serve' },
       recommendations: [
         { id: 'workload.set-command' },
-        { id: 'workload.roll-back', message: 'Or roll back to revision 1, which started successfully' },
+        { id: 'workload.roll-back', message: 'Roll back to revision 1, which started successfully' },
       ],
     });
     expect(
