@@ -56,7 +56,7 @@ export const Freezes = (form: SettingForm<'policy'>): ReactNode => (
     form={form}
     title="Change freezes"
     isOptional
-    description="Nothing is approved automatically during a freeze. Mendgate still investigates and plans."
+    description="During a freeze, nothing is approved automatically, and approved plans wait unless it lets them start. Mendgate still investigates and plans."
     noun="freeze"
     listItems={({ freezes = [] }) => freezes}
     getName={({ name }) => name}

@@ -7,7 +7,7 @@ import type { CommitRange } from '../../src/contracts/changes/commits.ts';
 import type { ChangeReport, ChangeView, ShownField } from '../../src/contracts/changes/report.ts';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
 import { describeCommitRange, shortenRevision } from '../../src/views/changes/commits.ts';
-import { formatChangeTime, listChangeFacts } from '../../src/views/changes/report.ts';
+import { formatChangeTime, gapLabel, inFindingLabel, listChangeFacts } from '../../src/views/changes/report.ts';
 import { noChangesMessage } from '../../src/views/changes/sentence.ts';
 import { formatResource } from '../../src/views/common/resource.ts';
 import { RouterLink } from '../components/router-link.tsx';
@@ -53,7 +53,7 @@ export function ChangeList({
     <SpaceBetween size="m">
       {gaps.map((gap) => (
         <Box key={gap} color="text-status-warning">
-          Changes may be missing: <Message text={gap} maxLength={500} />
+          {gapLabel}: <Message text={gap} maxLength={500} />
         </Box>
       ))}
       {items.length + gaps.length + commits.length === 0 && <Box color="text-body-secondary">{noChangesMessage}</Box>}
@@ -109,7 +109,7 @@ const Commits = ({ range }: { range: CommitRange }): ReactNode => (
 
 function ChangeItem({ change }: { change: ChangeView }): ReactNode {
   const { object, message, fields, omittedFields, isInFinding } = change;
-  const facts = [formatChangeTime(change), ...listChangeFacts(change), ...(isInFinding ? ['named in a finding'] : [])];
+  const facts = [formatChangeTime(change), ...listChangeFacts(change), ...(isInFinding ? [inFindingLabel] : [])];
   return (
     <div className="mg-evidence mg-change">
       <div>

@@ -31,7 +31,7 @@ import { MergeDialog } from './merge-dialog.tsx';
 const forms = {
   assign: {
     title: 'Assign',
-    hint: 'The assignee is notified by email.',
+    hint: 'If email is set up and the assignee has an address, they are notified.',
     fields: [{ name: 'user', label: 'User ID', description: 'Leave it empty to unassign.' }],
   },
   comment: {

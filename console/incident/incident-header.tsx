@@ -8,6 +8,7 @@ import { toEntries } from '../../src/views/decision/section.ts';
 import { describeHeader, omitShown } from '../../src/views/incidents/header.ts';
 import { getStatusName, incidentLabels } from '../../src/views/incidents/lifecycle.ts';
 import { formatStatus, listExternalLinks } from '../../src/views/incidents/overview.ts';
+import { formatRate } from '../../src/views/learning/format.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { ApprovalPanel } from '../approvals/approval-panel.tsx';
 import { Answer } from '../components/answer.tsx';
@@ -22,7 +23,7 @@ import { Entries } from '../plan/decision-view.tsx';
 import { StepList } from '../plan/step-list.tsx';
 import { TriageReviewCard, WaitingPlanCard } from '../review/incident-cards.tsx';
 import { findWithdrawnSteps, listPendingPlans, listUnseenReports } from '../view-models/approvals.ts';
-import { formatPercent, formatTimestamp, pluralize } from '../view-models/format.ts';
+import { formatTimestamp, pluralize } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 import { Controls } from './controls.tsx';
 import { PendingTrackRecord } from './fixes-section.tsx';
@@ -118,7 +119,7 @@ function IncidentFacts({ details: { incident, overview } }: { details: IncidentD
     ...toEntries('Alert', now && what, { isBackground: true }),
     ...toEntries('Resource', where),
     ...toEntries('Opened', formatTimestamp(incident.openedAt)),
-    ...toEntries('Confidence', confidence !== undefined && formatPercent(confidence)),
+    ...toEntries('Confidence', confidence !== undefined && formatRate(confidence)),
   ];
   return (
     <div className="mg-fact-list">

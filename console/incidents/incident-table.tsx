@@ -5,10 +5,11 @@
 import { useVirtualizer } from '@tanstack/react-virtual';
 import { type KeyboardEvent, memo, type ReactNode, useEffect, useRef } from 'react';
 import { navigate } from 'wouter/use-browser-location';
+import { formatAge } from '../../src/views/common/time.ts';
 import { getStatusName, incidentLabels } from '../../src/views/incidents/lifecycle.ts';
 import { Status } from '../components/labels.tsx';
 import { useNow } from '../components/time.tsx';
-import { formatAge, formatTimestamp, pluralize } from '../view-models/format.ts';
+import { formatTimestamp, pluralize } from '../view-models/format.ts';
 import type { IncidentRow } from '../view-models/incident-rows.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 

@@ -3,13 +3,15 @@ import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 import { hasEnded } from '../../src/contracts/incidents/lifecycle.ts';
 import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
+import { formatAge } from '../../src/views/common/time.ts';
 import { getStatusName } from '../../src/views/incidents/lifecycle.ts';
+import { formatRate } from '../../src/views/learning/format.ts';
 import { api } from '../api/client.ts';
 import { maxPolledApprovals, useApprovalRequests, useTemporaryChanges } from '../api/queries.ts';
 import { refreshIntervalMs, usePollIntervalMs } from '../app/event-stream-provider.tsx';
 import { useCurrentUser } from '../app/session.ts';
 import { useNow } from '../components/time.tsx';
-import { formatAge, formatCount, formatDuration, formatPercent } from '../view-models/format.ts';
+import { formatCount, formatDuration } from '../view-models/format.ts';
 import type { LoadedIncidents } from '../view-models/incident-rows.ts';
 
 const periodDays = 30;
@@ -76,7 +78,7 @@ function OutcomeCards(): ReactNode {
   const shared = { href: '/analytics', note: isError ? 'Update failed' : `Last ${periodDays} days` };
   return (
     <>
-      <Card {...shared} label="Success rate" value={successRate === null ? undefined : formatPercent(successRate)} />
+      <Card {...shared} label="Success rate" value={successRate === null ? undefined : formatRate(successRate)} />
       <Card
         {...shared}
         label="Mean time to recovery"

@@ -8,12 +8,13 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import { type ReactNode, useState } from 'react';
 import type { LlmUsageReport } from '../../src/contracts/api/llm.ts';
 import { connectionTestId, type LlmTotals } from '../../src/contracts/llm/call.ts';
+import { formatRate } from '../../src/views/learning/format.ts';
 import { formatCost, formatUsd } from '../../src/views/llm/cost.ts';
 import { useReport } from '../api/analytics.ts';
 import { DataTable } from '../components/data-table.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { QueryContent, Section } from '../components/section.tsx';
-import { formatCount, formatPercent, pluralize } from '../view-models/format.ts';
+import { formatCount, pluralize } from '../view-models/format.ts';
 import { BudgetBars } from './calls.tsx';
 
 const periods = [
@@ -113,7 +114,7 @@ function Report({ report: { usage, budget, days, incidents } }: { report: LlmUsa
 
 function formatSavings({ costUsd, baselineCostUsd }: LlmTotals): string {
   const saved = baselineCostUsd - costUsd;
-  return baselineCostUsd === 0 ? '–' : `${formatUsd(saved)} (${formatPercent(saved / baselineCostUsd)})`;
+  return baselineCostUsd === 0 ? '–' : `${formatUsd(saved)} (${formatRate(saved / baselineCostUsd)})`;
 }
 
 interface UsageTableProps {

@@ -7,6 +7,7 @@ import {
   type Triage,
   TriageCorrection,
 } from '../../src/contracts/incidents/incident.ts';
+import { hasEnded } from '../../src/contracts/incidents/lifecycle.ts';
 import { Policy } from '../../src/contracts/remediation/policy.ts';
 import { api } from '../api/client.ts';
 import { useSetting } from '../api/queries.ts';
@@ -76,15 +77,21 @@ export function TriageForm({
   return (
     <ReviewForm
       label="Triage review"
-      description={
-        startsPlanning
-          ? 'Nothing is planned until the triage is approved. The policy then decides whether the plan needs approval.'
-          : 'A false positive is closed. Any other change withdraws pending plans and generates a new one.'
-      }
+      description={describeEffect(incident, startsPlanning)}
       dialogTitle={onClose && 'Review triage'}
       form={form}
       issues={issues}
       submitLabel={startsPlanning ? 'Approve and generate plan' : 'Save triage'}
     />
   );
+}
+
+function describeEffect({ status, triage }: Incident, startsPlanning: boolean): string {
+  if (startsPlanning)
+    return 'Nothing is planned until the triage is approved. The policy then decides whether the plan needs approval.';
+  if (!hasEnded(status))
+    return 'A false positive is closed. Any other change withdraws pending plans and starts a new investigation.';
+  return triage?.actionable
+    ? 'The incident has ended, so a correction is only recorded.'
+    : 'If you mark the incident as actionable, it is investigated again.';
 }

@@ -2,16 +2,15 @@ import { type Instant, toMillis } from '../../src/contracts/common/time.ts';
 import { isTimeZone } from '../../src/contracts/common/time-zone.ts';
 import type { Target } from '../../src/contracts/remediation/plan.ts';
 import { sanitizeLine } from '../../src/text/text.ts';
+import { formatResource } from '../../src/views/common/resource.ts';
 import { formatDuration } from '../../src/views/common/time.ts';
 import type { WrittenTime } from '../../src/views/common/time-zone.ts';
 import { formatWrittenTime } from '../../src/views/common/time-zone.ts';
 
 /** Formats a resource, for example `Deployment shop/cart, container app`. */
 export function formatTarget(target: Target): string {
-  const path = target.namespace === undefined ? target.name : `${target.namespace}/${target.name}`;
-  return sanitizeLine(
-    `${target.kind} ${path}${target.container === undefined ? '' : `, container ${target.container}`}`,
-  );
+  const container = target.container === undefined ? '' : `, container ${target.container}`;
+  return sanitizeLine(formatResource(target) + container);
 }
 
 /** Formats a number with thousands separators. */
@@ -20,9 +19,6 @@ export const formatCount = (count: number): string => count.toLocaleString('en')
 /** Formats a count with a regular noun, for example `2 files`. */
 export const pluralize = (count: number, noun: string): string =>
   `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`;
-
-/** Formats a ratio from 0 to 1 as a whole percentage. */
-export const formatPercent = (ratio: number): string => `${Math.round(ratio * 100)}%`;
 
 const timeUnits: readonly [unit: Intl.RelativeTimeFormatUnit, seconds: number][] = [
   ['day', 86_400],
@@ -41,13 +37,6 @@ export function formatRelativeTime(at: Instant, now: number): string {
   return relativeTimeFormat.format(Math.sign(seconds) * Math.floor(magnitude / length), unit);
 }
 const relativeTimeFormat = new Intl.RelativeTimeFormat('en', { numeric: 'always' });
-
-/** Formats a compact age for table columns: `12 m`, `3 h`, `5 d`. */
-export function formatAge(at: Instant, now: number): string {
-  const seconds = Math.max(0, (now - toMillis(at)) / 1000);
-  const [unit, length] = timeUnits.find(([, unitSeconds]) => seconds >= unitSeconds) ?? ['second', 1];
-  return `${Math.floor(seconds / length)} ${unit[0]}`;
-}
 
 /** The browser's time zone. A browser that cannot tell it reports none, or `Etc/Unknown`. */
 export const timeZone = [new Intl.DateTimeFormat().resolvedOptions().timeZone ?? ''].find(isTimeZone) ?? 'UTC';

@@ -4,8 +4,9 @@ import type { Episode } from '../../src/contracts/learning/episode.ts';
 import { isHealthyAgain } from '../../src/contracts/remediation/remediation.ts';
 import { isSuggested } from '../../src/contracts/remediation/step.ts';
 import { isAsking } from '../../src/views/decision/steps.ts';
+import { getEventTitle } from '../../src/views/incidents/events.ts';
 import type { StatusLabel } from '../../src/views/incidents/lifecycle.ts';
-import { attemptLabels, findVerdictLabel } from '../../src/views/incidents/lifecycle.ts';
+import { attemptLabels, findStatusLabel } from '../../src/views/incidents/lifecycle.ts';
 import { toDisplayLine } from './text.ts';
 
 /** An audit log entry prepared for display. */
@@ -18,46 +19,6 @@ export interface TimelineEntry {
   /** What was concluded from an attempt. */
   lessons?: string[];
 }
-
-/** Event titles. Events not listed here get a title derived from their name. */
-const titles: Readonly<Partial<Record<EventName, string>>> = {
-  alert_correlated: 'Alert added',
-  alert_stopped: 'Alert stopped firing for lack of data',
-  alert_recovery_reported: 'The source seems to report a recovery',
-  alert_resolved: 'Alert resolved at the source',
-  incident_merged: 'Incidents merged',
-  alert_refired: 'Alert fired again',
-  incident_triaged: 'Triaged',
-  incident_diagnosed: 'Diagnosed',
-  tool_called: 'MCP tool called by the LLM',
-  reasoning_applied: 'Knowledge and LLM results recorded',
-  remediations_started: 'Remediation started',
-  remediation_resumed: 'Remediation resumed',
-  proposals_submitted: 'Plans submitted',
-  approval_reminded: 'Approvers reminded',
-  approval_expired: 'Approval request expired',
-  approval_resolved: 'Decision processed',
-  steps_taken: 'Plan taken',
-  steps_reported: 'Reported as run',
-  steps_observed: 'Mendgate saw the change',
-  execution_blocked: 'Waiting for another plan',
-  operation_pending: 'Operation in progress',
-  verification_completed: 'Fix checked',
-  rollback_verified: 'Rollback checked',
-};
-/** The titles that differ if a request asks a user to run steps, because nobody approves those. */
-const userStepTitles: typeof titles = {
-  approval_requested: 'A user was asked to run steps',
-  approval_reminded: 'Users reminded',
-  approval_escalated: 'More users were asked to run the steps',
-  approval_expired: 'Nobody ran the steps in time',
-};
-const verdicts: Readonly<Record<string, string>> = {
-  approved: 'Approved',
-  rejected: 'Rejected',
-  skipped: 'Chose to skip a step',
-  need_more_info: 'Question asked',
-};
 
 /** The events that change what is known about an incident or what happens to it. */
 const milestones: ReadonlySet<EventName> = new Set([
@@ -166,14 +127,9 @@ export function listNextSteps({ incident, approvalRequests, overview: { state, l
   ];
 }
 
-function getTitle({ event, actor, detail }: AuditEntry, request?: Pick<ApprovalRequestView, 'userSteps'>): string {
-  const verdict =
-    event === 'decision_made' ? verdicts[detail.skipStep ? 'skipped' : String(detail.verdict)] : undefined;
-  const result =
-    event === 'verification_completed' || event === 'rollback_verified' ? findVerdictLabel(detail.verdict) : undefined;
-  if (result) return `${titles[event]}: ${result.name}`;
-  const known = (request?.userSteps && userStepTitles[event]) ?? titles[event];
-  const title = verdict ?? known ?? event.charAt(0).toUpperCase() + event.slice(1).replaceAll('_', ' ');
+function getTitle(entry: AuditEntry, request?: Pick<ApprovalRequestView, 'userSteps'>): string {
+  const { actor } = entry;
+  const title = getEventTitle(entry, request?.userSteps !== undefined);
   const user = toDisplayLine([actor.id, actor.via].filter(Boolean).join(' via '), 160);
   return actor.kind === 'user' ? `${title} by ${user}` : title;
 }
@@ -189,8 +145,8 @@ function getTone({ event, detail }: AuditEntry): TimelineEntry['tone'] {
       if (isHealthyAgain(String(detail.verdict))) return 'success';
       return detail.verdict === 'worse' || detail.verdict === 'still_failing' ? 'error' : 'info';
     case 'incident_closed':
+      return findStatusLabel(detail.status)?.tone ?? 'info';
     case 'execution_finished':
-    case 'alert_stopped':
     case 'alert_resolved':
       return 'success';
     case 'incident_escalated':

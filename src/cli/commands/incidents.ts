@@ -7,6 +7,7 @@ import type { EvidenceType } from '../../contracts/incidents/evidence.ts';
 import { StatusName } from '../../contracts/incidents/lifecycle.ts';
 import { isInProgress, type Question, type QuestionRequest } from '../../contracts/llm/question.ts';
 import { formatAwsLocation } from '../../views/common/resource.ts';
+import { formatAge } from '../../views/common/time.ts';
 import { formatEvidence } from '../../views/incidents/evidence.ts';
 import { getStatusName, incidentLabels } from '../../views/incidents/lifecycle.ts';
 import { formatIncidentTitle, shortenIncidentId } from '../../views/incidents/overview.ts';
@@ -26,7 +27,6 @@ import { printSnapshotWarning } from '../output/diagnosis.ts';
 import { formatIncident, formatWholeIncident } from '../output/incident.ts';
 import { formatAnswer } from '../output/reasoning.ts';
 import { colorizeStatus, printLine, printTable } from '../output/terminal.ts';
-import { formatAge } from '../output/time.ts';
 import { lifecycleCommands } from './incident-lifecycle.ts';
 
 interface EvidenceOptions {

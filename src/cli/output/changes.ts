@@ -1,7 +1,7 @@
 import type { ChangeReport, ChangeView, ShownField } from '../../contracts/changes/report.ts';
 import { sanitizeLine, sanitizeText } from '../../text/text.ts';
 import { formatCommitRange } from '../../views/changes/commits.ts';
-import { formatChangeTime, listChangeFacts } from '../../views/changes/report.ts';
+import { formatChangeTime, gapLabel, inFindingLabel, listChangeFacts } from '../../views/changes/report.ts';
 import { noChangesMessage } from '../../views/changes/sentence.ts';
 import { formatTarget } from './finding.ts';
 import { colorize, getTerminalWidth, wrap } from './terminal.ts';
@@ -10,9 +10,7 @@ import { colorize, getTerminalWidth, wrap } from './terminal.ts';
 export function formatChanges({ items, omitted, gaps, commits = [] }: ChangeReport, moreHint: string): string {
   const width = getTerminalWidth();
   const blocks = [
-    gaps
-      .flatMap((gap) => wrap(`Changes may be missing: ${sanitizeLine(gap)}`, width))
-      .map((line) => colorize('yellow', line)),
+    gaps.flatMap((gap) => wrap(`${gapLabel}: ${sanitizeLine(gap)}`, width)).map((line) => colorize('yellow', line)),
     ...items.map((change) => formatChange(change, width)),
     omitted > 0 ? wrap(`${omitted} more not shown. ${moreHint}`, width) : [],
     ...commits.map((range) => formatCommitRange(range).map(sanitizeLine)),
@@ -24,7 +22,7 @@ function formatChange(change: ChangeView, width: number): string[] {
   const { object, message, fields, omittedFields, isInFinding } = change;
   const indent = (text: string) => wrap(sanitizeLine(text), width - 2).map((line) => `  ${line}`);
   return [
-    `${colorize('bold', formatTarget(object))}${isInFinding ? colorize('yellow', '  named in a finding') : ''}`,
+    `${colorize('bold', formatTarget(object))}${isInFinding ? colorize('yellow', `  ${inFindingLabel}`) : ''}`,
     ...indent([formatChangeTime(change), ...listChangeFacts(change)].join(', ')).map((line) => colorize('gray', line)),
     ...(fields.length === 0 ? indent(message) : fields.flatMap(formatField)),
     ...(omittedFields ? [`  ${omittedFields} more fields`] : []),

@@ -5,6 +5,7 @@ import type { Target } from '../../contracts/remediation/plan.ts';
 import { shortenAround } from '../../text/excerpt.ts';
 import { sanitizeLine } from '../../text/text.ts';
 import { listDiffLines } from '../../views/changes/report.ts';
+import { formatResource } from '../../views/common/resource.ts';
 import { describeEstimate, describeMergedRules } from '../../views/diagnosis/diagnosis.ts';
 import { formatCitedLine } from '../../views/diagnosis/evidence.ts';
 import { describeGap } from '../../views/diagnosis/gaps.ts';
@@ -77,7 +78,7 @@ function listLogStoreBlocks({ evidence }: Finding, options: FormatOptions): Bloc
 
 /** Formats a resource as `Kind namespace/name`, omitting the namespace if it equals `currentNamespace`. */
 export const formatTarget = ({ kind, namespace, name }: Target, currentNamespace?: string): string =>
-  sanitizeLine(`${kind} ${namespace === undefined || namespace === currentNamespace ? '' : `${namespace}/`}${name}`);
+  sanitizeLine(formatResource({ kind, name, ...(namespace !== currentNamespace && { namespace }) }));
 
 /** Formats evidence lines. Unless `verbose` is set, drops redundant lines and shortens the rest. */
 export function formatEvidence({ evidence, object }: ResourceEvidence, { at, verbose }: FormatOptions): string[] {

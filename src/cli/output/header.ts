@@ -4,6 +4,7 @@ import type { Header } from '../../contracts/incidents/header.ts';
 import { sanitizeLine } from '../../text/text.ts';
 import { formatNow, hasNow, listWhyLines } from '../../views/incidents/header.ts';
 import { listProgressSections } from '../../views/incidents/overview.ts';
+import { formatRate } from '../../views/learning/format.ts';
 import { type Block, type FormatOptions, formatSection, toBlocks, verbatim, withoutWrapping } from './screen.ts';
 import { colorize, wrap } from './terminal.ts';
 import { localize } from './time.ts';
@@ -74,4 +75,4 @@ export const toCommandBlocks = (commands: readonly string[], options: FormatOpti
 
 /** Says how far to trust a cause that has no plan. */
 export const formatConfidence = (confidence: number | undefined): string | undefined =>
-  confidence === undefined ? undefined : `${Math.round(confidence * 100)}% confidence`;
+  confidence === undefined ? undefined : `${formatRate(confidence)} confidence`;

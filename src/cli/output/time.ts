@@ -1,6 +1,6 @@
 import type { Instant } from '../../contracts/common/time.ts';
 import { getHostTimeZone } from '../../contracts/common/time-zone.ts';
-import { formatRoughDuration, formatUtcMinute } from '../../views/common/time.ts';
+import { formatAge, formatRoughDuration, formatUtcMinute } from '../../views/common/time.ts';
 import { localizeTimes } from '../../views/common/time-zone.ts';
 
 /** Rewrites the times in a sentence of Mendgate's for the terminal's time zone. Do not pass a quote, diff or command. */
@@ -26,7 +26,3 @@ export const humanizeTimes = (text: string, now: Instant): string =>
       secondsPattern,
       (_, preposition: string, seconds: string) => `${preposition} ${formatRoughDuration(Number(seconds))}`,
     );
-
-/** Formats the time elapsed between `instant` and `now` (epoch milliseconds). */
-export const formatAge = (instant: string, now: number): string =>
-  formatRoughDuration((now - Date.parse(instant)) / 1000);

@@ -11,6 +11,8 @@ import { InvestigationResult } from './investigation.ts';
 export const ReasoningNote = z.strictObject({
   stage: z.enum(['knowledge', 'triage', 'investigation']),
   level: z.enum(['info', 'warning']),
+  /** Set if the stage gave no result at all. */
+  isFailure: z.literal(true).optional(),
   message: z.string(),
 });
 export type ReasoningNote = z.infer<typeof ReasoningNote>;

@@ -38,11 +38,13 @@ const failureMessages: Record<ReasoningNote['stage'], string> = {
 export const buildFailureNote = (stage: ReasoningNote['stage'], reason: string): ReasoningNote => ({
   stage,
   level: 'warning',
+  isFailure: true,
   message: `${failureMessages[stage]}: ${shortenAround(redactText(reason), 1000)}`,
 });
 
 /** Whether a note says that the knowledge base could not be searched at all. */
-export const isSearchFailure = ({ message }: ReasoningNote): boolean => message.startsWith(failureMessages.knowledge);
+export const isSearchFailure = ({ stage, isFailure }: ReasoningNote): boolean =>
+  stage === 'knowledge' && isFailure === true;
 
 /**
  * The input common to all workflow steps. `now` is the time the state was entered. It is constant across retries, so

@@ -13,7 +13,7 @@ export interface SetupFacts {
   webhooks: string[];
   /** Whether the AWS deployment gets the CloudWatch alarms of its account, which need no webhook. */
   receivesAlarms: boolean;
-  /** The channels that subscribe to any event. `error` is set while the latest delivery has failed. */
+  /** The channels that subscribe to approval requests or escalations. `error` is set while the latest delivery has failed. */
   channels: { name: string; error?: string | undefined }[];
   hasEmail: boolean;
   /** How many approvers have an email address. */

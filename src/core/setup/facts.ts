@@ -48,7 +48,9 @@ export async function loadSetupFacts(
 }
 
 async function listSubscribedChannels(store: Store, tenant: string): Promise<SetupFacts['channels']> {
-  const channels = (await listChannels(store, tenant)).filter(({ spec }) => spec.events.length > 0);
+  const channels = (await listChannels(store, tenant)).filter(({ spec }) =>
+    spec.events.some((event) => event === 'approval_requested' || event === 'escalated'),
+  );
   return Promise.all(
     channels.map(async ({ name }) => ({ name, error: (await loadHealth(store, { tenant, name }))?.value.error })),
   );

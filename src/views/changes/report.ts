@@ -169,3 +169,9 @@ export const listDiffLines = ({ fields }: Pick<ChangeView, 'fields'>, errors = '
     };
     return [` ${normalizeLine(name, maxDiffWidth)}`, ...mark('-', before), ...mark('+', after)];
   });
+
+/** Marks a change that a finding cites. */
+export const inFindingLabel = 'named in a finding';
+
+/** Precedes a gap in the history. */
+export const gapLabel = 'Changes may be missing';

@@ -29,3 +29,7 @@ export const formatWeeklyTimes = ({ days, from, to }: ZonedWeeklyWindow): string
 /** Formats a weekly window with its time zone. */
 export const formatWeekly = (window: ZonedWeeklyWindow): string =>
   `${formatWeeklyTimes(window)} ${window.timeZone ?? 'UTC'}`;
+
+/** Formats the time elapsed between `instant` and `now` (epoch milliseconds). */
+export const formatAge = (instant: string, now: number): string =>
+  formatRoughDuration((now - Date.parse(instant)) / 1000);

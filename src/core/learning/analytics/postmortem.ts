@@ -11,14 +11,9 @@ import { normalizeLine, sanitizeText, truncateText } from '../../../text/text.ts
 import { formatAwsLocation, formatResource } from '../../../views/common/resource.ts';
 import { describeRunners } from '../../../views/decision/runners.ts';
 import { formatCitedLine } from '../../../views/diagnosis/evidence.ts';
+import { getEventTitle } from '../../../views/incidents/events.ts';
 import { getFixNote } from '../../../views/incidents/fix-report.ts';
-import {
-  attemptLabels,
-  findStatusLabel,
-  findVerdictLabel,
-  getStatusName,
-  incidentLabels,
-} from '../../../views/incidents/lifecycle.ts';
+import { attemptLabels, findStatusLabel, getStatusName, incidentLabels } from '../../../views/incidents/lifecycle.ts';
 import { formatIncidentTitle } from '../../../views/incidents/overview.ts';
 import { formatRate, formatSeconds } from '../../../views/learning/format.ts';
 import { opinionLabel } from '../../../views/llm/opinion.ts';
@@ -30,37 +25,37 @@ const maxListItems = 20;
 const maxTimelineRows = 200;
 const maxDiffLength = 8000;
 
-const milestones: Readonly<Partial<Record<EventName, string>>> = {
-  incident_opened: 'Incident opened',
-  incident_merged: 'Incidents merged',
-  incident_split: 'Incident split',
-  incident_diagnosed: 'Diagnosed',
-  incident_acknowledged: 'Acknowledged',
-  incident_assigned: 'Assigned',
-  comment_added: 'Comment',
-  plan_created: 'Plan created',
-  plan_withdrawn: 'Plan withdrawn',
-  plan_invalidated: 'Plan invalidated',
-  decision_made: 'Decision',
-  approval_expired: 'Request expired',
-  steps_taken: 'Steps taken',
-  steps_reported: 'Steps reported as run',
-  fix_reported: 'Fixed another way',
-  manual_fix_recorded: 'Fixed another way',
-  steps_observed: 'Change by a user seen',
-  execution_started: 'Execution started',
-  execution_stopped: 'Execution stopped',
-  verification_completed: 'Fix checked',
-  rollback_verified: 'Rollback checked',
-  rolled_back: 'Rolled back',
-  closing_deferred: 'Kept open after the alerts resolved',
-  flapping_detected: 'Alert is flapping',
-  investigation_restarted: 'Investigation restarted',
-  incident_escalated: 'Escalated',
-  incident_needs_no_action: 'No action needed',
-  incident_reopened: 'Reopened',
-  incident_closed: 'Closed',
-};
+const milestones: ReadonlySet<EventName> = new Set([
+  'incident_opened',
+  'incident_merged',
+  'incident_split',
+  'incident_diagnosed',
+  'incident_acknowledged',
+  'incident_assigned',
+  'comment_added',
+  'plan_created',
+  'plan_withdrawn',
+  'plan_invalidated',
+  'decision_made',
+  'approval_expired',
+  'steps_taken',
+  'steps_reported',
+  'fix_reported',
+  'manual_fix_recorded',
+  'steps_observed',
+  'execution_started',
+  'execution_stopped',
+  'verification_completed',
+  'rollback_verified',
+  'rolled_back',
+  'closing_deferred',
+  'flapping_detected',
+  'investigation_restarted',
+  'incident_escalated',
+  'incident_needs_no_action',
+  'incident_reopened',
+  'incident_closed',
+]);
 
 /** Measures the time from the first alert to the first occurrence of each milestone, and to the final recovery. */
 export function measureDurations({ incident, alerts }: IncidentDetails, log: readonly AuditEntry[]): IncidentDurations {
@@ -213,19 +208,21 @@ function describePlans({ proposals, operations, episodes = [] }: IncidentDetails
 const nameCause = (entry: unknown): string =>
   typeof entry === 'string' ? entry.replace(/^(\S+) (.+)$/, (_, id, object) => `${getCauseTitle(id)} (${object})`) : '';
 
-function describeTimeline({ proposals }: IncidentDetails, log: readonly AuditEntry[]): string[] {
-  const rows = log.flatMap(({ at, event, actor, subject, detail }) => {
-    const title = milestones[event];
-    if (title === undefined) return [];
-    const { verdict, causes, action, assignee, status } = detail;
+function describeTimeline({ proposals, approvalRequests }: IncidentDetails, log: readonly AuditEntry[]): string[] {
+  const rows = log.flatMap((entry) => {
+    const { at, event, actor, subject, detail } = entry;
+    if (!milestones.has(event)) return [];
+    const title = getEventTitle(
+      entry,
+      approvalRequests.some(({ id, userSteps }) => id === subject && userSteps),
+    );
+    const { causes, action, assignee, status } = detail;
     // The plan's section has the text of its verdict, which also ends an incident that has recovered.
     const isVerdict = event === 'verification_completed' || (event === 'incident_closed' && status !== 'closed');
     const { reason, message } = isVerdict ? { reason: findStatusLabel(status)?.name, message: undefined } : detail;
-    const result =
-      event === 'verification_completed' || event === 'rollback_verified' ? findVerdictLabel(verdict)?.name : verdict;
     const plan =
       typeof action === 'string' && (proposals.find(({ id }) => id === subject)?.plan.title ?? getFixTitle(action));
-    const facts = [result, [causes].flat().map(nameCause), detail.title ?? plan, assignee, reason, message].flat();
+    const facts = [[causes].flat().map(nameCause), detail.title ?? plan, assignee, reason, message].flat();
     const text = facts.filter((fact) => typeof fact === 'string' && fact !== '').join('; ');
     return [[formatTime(at), actor.kind === 'user' ? `${title} (${actor.id})` : title, text]];
   });

@@ -1,9 +1,11 @@
-// The reason for an incident's status is stored as facts, and no longer as a sentence.
+// What code read from the sentences of an incident is stored as facts: the reason for its status, and a failed search.
 
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { StatusReason } from '../../../contracts/incidents/status-reason.ts';
+import { type ReasoningNote } from '../../../contracts/llm/reasoning.ts';
 import { keys } from '../../platform/store/keys.ts';
 import type { Conversion, ConversionContext, Migration } from '../migration.ts';
+import { convertBody } from '../migration.ts';
 
 interface Ending {
   reason: string;
@@ -55,4 +57,16 @@ const convertRemediation: Conversion<{ tenant: string; incident: string; source:
   return [{ ...record, body: { ...record.body, source: { ...source, previous } } }];
 };
 
-export const migrateStatusReasons: Migration = { INC: convertIncident, REMEDIATION: convertRemediation };
+/** The search is repeated later, if its note says that it failed. */
+const convertReasoning = convertBody((reasoning: { notes: ReasoningNote[] }) => ({
+  ...reasoning,
+  notes: reasoning.notes.map((note) =>
+    note.message.startsWith('The knowledge base could not be searched') ? { ...note, isFailure: true } : note,
+  ),
+}));
+
+export const migrateStatusReasons: Migration = {
+  INC: convertIncident,
+  REMEDIATION: convertRemediation,
+  REASONING: convertReasoning,
+};

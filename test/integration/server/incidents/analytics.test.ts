@@ -157,7 +157,7 @@ test('a postmortem has the cause, fix and durations, and quoted text cannot add 
     recoverySeconds: secondsBetween(openedAt, closedAt),
   });
   const html = await marked(await run('incidents', 'postmortem', request.incident));
-  expect(html).toMatch(/Root cause.*OOMKilled.*Outcome: recovered.*language-diff.*Decision \(ada\).*\| last<\/td>/s);
+  expect(html).toMatch(/Root cause.*OOMKilled.*Outcome: recovered.*language-diff.*Approved \(ada\).*\| last<\/td>/s);
   expect(html).toMatch(/Impact.*before the first fix: \d+ % of .* (failed|unhealthy).*Root cause/s);
   expect(html.split(await marked.parseInline((await server.incident()).reason))).toHaveLength(2);
   expect(html).not.toMatch(/<img|<script|not resolved/);

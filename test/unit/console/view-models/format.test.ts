@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { formatAge, formatDuration, formatRelativeTime } from '../../../../console/view-models/format.ts';
+import { formatDuration, formatRelativeTime } from '../../../../console/view-models/format.ts';
 
 const now = Date.parse('2026-03-01T08:00:00.000Z');
 test.each([
@@ -12,11 +12,6 @@ test.each([
   ['2026-03-01T11:59:30.000Z', 'in 3 h 59 min'],
 ])('formats %s as %s', (at, expected) => {
   expect(formatRelativeTime(at, now)).toBe(expected);
-});
-
-test('formats ages and clamps future times to zero', () => {
-  expect(formatAge('2026-03-01T07:15:00.000Z', now)).toBe('45 m');
-  expect(formatAge('2026-03-01T09:00:00.000Z', now)).toBe('0 s');
 });
 
 test.each([
