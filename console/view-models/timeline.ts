@@ -4,7 +4,7 @@ import type { Episode } from '../../src/contracts/learning/episode.ts';
 import { isHealthyAgain } from '../../src/contracts/remediation/remediation.ts';
 import { isSuggested } from '../../src/contracts/remediation/step.ts';
 import { isAsking } from '../../src/views/decision/steps.ts';
-import { getEventTitle } from '../../src/views/incidents/events.ts';
+import { endsWithVerdict, getEventTitle } from '../../src/views/incidents/events.ts';
 import type { StatusLabel } from '../../src/views/incidents/lifecycle.ts';
 import { attemptLabels, findStatusLabel } from '../../src/views/incidents/lifecycle.ts';
 import { toDisplayLine } from './text.ts';
@@ -72,7 +72,7 @@ export function buildTimeline(log: readonly AuditEntry[], details: IncidentDetai
     // Mendgate executes nothing of a plan that a user has run.
     const plan = proposals.find(({ id }) => id === subject)?.plan;
     if (!isFull && event === 'execution_started' && plan && isSuggested(plan)) return [];
-    const isRepeated = !isFull && event === 'incident_closed' && detail.reason === attempts.at(-1)?.observation.message;
+    const isRepeated = !isFull && attempts.length > 0 && endsWithVerdict(raw);
     const texts = [
       // The log has only the IDs of causes and plans.
       raw === lastDiagnosis && incident.diagnosis?.findings[0]?.cause.title,

@@ -1,5 +1,5 @@
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
-import { sanitizeLine } from '../../text/text.ts';
+import { addPeriod, sanitizeLine } from '../../text/text.ts';
 import { isUnexplained, parseGapReason, parseUnexplainedGap } from '../../views/diagnosis/gaps.ts';
 import { refersTo } from '../../views/diagnosis/provenance.ts';
 import { formatEvidence, formatTarget } from './finding.ts';
@@ -63,7 +63,9 @@ function categorizeGap({ ref, reason }: EvidenceGap): GapCategory {
   if (is === 'uncollected')
     return { label: 'not in the snapshot', hint: 'Take a complete snapshot: mendgate snapshot DIR --context NAME' };
   if (ref?.type === 'file' && ref.path) return { label: 'unreadable files' };
-  return { label: sanitizeLine(reason).slice(0, is === 'source_failed' ? 1000 : 200) };
+  // The failure of a source is whole sentences, with a hint.
+  if (is === 'source_failed') return { label: `${addPeriod(sanitizeLine(reason).slice(0, 1000))} Missing` };
+  return { label: sanitizeLine(reason).slice(0, 200) };
 }
 
 /** Formats the evidence that could not be read, grouped by reason. */
@@ -81,7 +83,7 @@ export function formatEvidenceGaps(gaps: readonly EvidenceGap[], options: Format
     const distinct = [...new Set(items)];
     const visible = distinct.slice(0, options.verbose ? undefined : maxItems);
     const omitted = distinct.length - visible.length;
-    const text = `${category.label.replace(/\.$/, '. Missing')}: ${visible.join(', ')}${omitted > 0 ? ` and ${omitted} more` : ''}`;
+    const text = `${category.label}: ${visible.join(', ')}${omitted > 0 ? ` and ${omitted} more` : ''}`;
     lines.push(...wrap(text, options.width - 5).map((item, index) => `${index === 0 ? '   ' : '     '}${item}`));
     if (category.hint !== undefined) lines.push(`     ${colorize('gray', category.hint)}`);
   }

@@ -2,6 +2,7 @@ import { getHostTimeZone } from '../../contracts/common/time-zone.ts';
 import type { AuditEntry } from '../../contracts/incidents/audit-log.ts';
 import { sanitizeLine } from '../../text/text.ts';
 import { formatClock } from '../../views/common/time-zone.ts';
+import { endsWithVerdict } from '../../views/incidents/events.ts';
 import { colorize } from './terminal.ts';
 import { localize } from './time.ts';
 
@@ -22,12 +23,8 @@ const displayedFields = [
   'code',
 ];
 
-/**
- * Formats an audit log entry as one line: time, sequence number, event, actor and details.
- *
- * @param known - A sentence that the reader has read already, and that is left out.
- */
-export function formatLogEntry(entry: AuditEntry, known = ''): string {
+/** Formats an audit log entry as one line: time, sequence number, event, actor and details. */
+export function formatLogEntry(entry: AuditEntry): string {
   const detail = displayedFields.flatMap((key) => {
     // A vote to skip a step is stored as an approval.
     const value = key === 'verdict' && entry.detail.skipStep ? 'skipped' : entry.detail[key];
@@ -38,7 +35,7 @@ export function formatLogEntry(entry: AuditEntry, known = ''): string {
   });
   const via = entry.actor.via === undefined ? '' : ` via ${entry.actor.via}`;
   const actor = entry.actor.kind === 'user' ? ` by ${sanitizeLine(entry.actor.id + via)}` : '';
-  const texts = detail.map((text) => localize(text.replace(known, '').trim(), entry.at)).filter(Boolean);
+  const texts = detail.map((text) => localize(text.trim(), entry.at)).filter(Boolean);
   const time = colorize('gray', formatClock(entry.at, getHostTimeZone()));
   const suffix = texts.length > 0 ? `: ${sanitizeLine([...new Set(texts)].join(' · '))}` : '';
   return `${time}  ${String(entry.seq).padStart(3)}  ${entry.event}${actor}${suffix}`;
@@ -50,9 +47,10 @@ export function createStreamFormatter() {
   return {
     format(entry: AuditEntry): string {
       const { incident, event, detail } = entry;
-      if (event !== 'verification_completed') return formatLogEntry(entry, verdicts.get(incident));
-      if (typeof detail.message === 'string') verdicts.set(incident, detail.message);
-      return formatLogEntry(entry);
+      if (event === 'verification_completed' && typeof detail.message === 'string')
+        verdicts.set(incident, detail.message);
+      const isRepeat = verdicts.has(incident) && endsWithVerdict(entry);
+      return formatLogEntry(isRepeat ? { ...entry, detail: { ...detail, reason: null } } : entry);
     },
     /** Returns the latest verdict that was shown for an incident. */
     getVerdict: (incident: string): string | undefined => verdicts.get(incident),

@@ -102,11 +102,9 @@ export function buildChangeReport(
     until,
     items,
     omitted: changes.length - items.length,
-    gaps: [...new Set(gaps)].slice(0, maxGaps).map(formatGap),
+    gaps: [...new Set(gaps)].slice(0, maxGaps).map((gap) => cut(gap)),
   };
 }
-
-const formatGap = (gap: string): string => cut(gap).replace(/(\d{4}-\d\d-\d\d)T(\d\d:\d\d:\d\d)\.\d{3}Z/g, '$1 $2 UTC');
 
 /** Formats the time of a change in UTC, as a range if it is known only that far. */
 export function formatChangeTime({ at, notBefore }: ChangeView): string {

@@ -63,3 +63,8 @@ export function getEventTitle({ event, detail }: AuditEntry, isAboutUserSteps = 
   const known = (isAboutUserSteps ? userStepTitles[event] : undefined) ?? titles[event];
   return vote ?? known ?? capitalize(event.replaceAll('_', ' '));
 }
+
+/** Whether an entry closes a plan or an incident because a fix has ended the symptoms. Its reason is then the fix's verdict. */
+export const endsWithVerdict = ({ event, detail }: AuditEntry): boolean =>
+  (event === 'remediation_closed' || event === 'incident_closed') &&
+  ['recovered', 'looks_healthy', 'mitigated'].includes(String(detail.outcome ?? detail.status));

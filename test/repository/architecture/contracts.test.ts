@@ -18,6 +18,7 @@ function listStrayFiles(files: ReadonlyMap<string, string>): string[] {
 
 /** They write identifiers and the syntax of fields, which programs read too, or the message of a validation error. */
 const syntaxWriters = new Set([
+  'describeIssue',
   'formatApiVersion',
   'formatGrantName',
   'formatGroup',
@@ -27,7 +28,6 @@ const syntaxWriters = new Set([
   'formatOptionValue',
   'formatOwnManager',
   'formatQuery',
-  'formatWeekly',
   // The OpenAPI document takes the description of a status from its route.
   'errorDescriptions',
 ]);

@@ -11,7 +11,7 @@ import { normalizeLine, sanitizeText, truncateText } from '../../../text/text.ts
 import { formatAwsLocation, formatResource } from '../../../views/common/resource.ts';
 import { describeRunners } from '../../../views/decision/runners.ts';
 import { formatCitedLine } from '../../../views/diagnosis/evidence.ts';
-import { getEventTitle } from '../../../views/incidents/events.ts';
+import { endsWithVerdict, getEventTitle } from '../../../views/incidents/events.ts';
 import { getFixNote } from '../../../views/incidents/fix-report.ts';
 import { attemptLabels, findStatusLabel, getStatusName, incidentLabels } from '../../../views/incidents/lifecycle.ts';
 import { formatIncidentTitle } from '../../../views/incidents/overview.ts';
@@ -218,7 +218,7 @@ function describeTimeline({ proposals, approvalRequests }: IncidentDetails, log:
     );
     const { causes, action, assignee, status } = detail;
     // The plan's section has the text of its verdict, which also ends an incident that has recovered.
-    const isVerdict = event === 'verification_completed' || (event === 'incident_closed' && status !== 'closed');
+    const isVerdict = event === 'verification_completed' || endsWithVerdict(entry);
     const { reason, message } = isVerdict ? { reason: findStatusLabel(status)?.name, message: undefined } : detail;
     const plan =
       typeof action === 'string' && (proposals.find(({ id }) => id === subject)?.plan.title ?? getFixTitle(action));

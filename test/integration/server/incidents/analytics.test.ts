@@ -87,7 +87,8 @@ test('every incident counts once, and a suggested plan that a user ran counts as
   const { server, get, run } = await setUp();
   const { store } = server.ports;
   const { incident: waiting, proposal: planId } = await server.openApprovalRequest();
-  const { incident: template, proposals } = IncidentDetails.parse(await get(`incidents/${waiting}`));
+  const { incident, proposals } = IncidentDetails.parse(await get(`incidents/${waiting}`));
+  const { reason: _, ...template } = incident;
   const [proposal = expect.unreachable()] = proposals;
   const history: [Partial<Incident>, ...Partial<Episode>[]][] = [
     [{ status: 'recovered', openedAt: addSeconds(now, -30 * 86_400) }, {}],
@@ -173,7 +174,7 @@ test('a postmortem has the cause, fix and durations, and quoted text cannot add 
 test('the CLI says who has acknowledged an incident that is assigned to someone else', async () => {
   const { server, run } = await setUp();
   const { incident } = await server.openApprovalRequest();
-  for (const body of [{ command: 'acknowledge' }, { command: 'assign', assignee: 'bob' }])
+  for (const body of [{ command: 'acknowledge' }, { command: 'assign', user: 'bob' }])
     await server.send('POST', `/api/v1/incidents/${incident}/commands`, { as: 'ada', body });
   expect(await run('incidents', 'show', incident)).toContain('bob (acknowledged by ada)');
 });
