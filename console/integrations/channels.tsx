@@ -176,11 +176,11 @@ async function save(values: ItemValues, precondition: Precondition): Promise<voi
     value: token ?? JSON.stringify({ botToken, appToken, signingSecret }),
   };
   // A channel needs its credential first. But an existing secret is replaced last, so that a refused edit leaves it alone.
-  const { items } = await api.call('list-credentials');
-  const isNew = !items.some((item) => item.name === spec.credential && !item.deleting);
-  if (isNew) await api.call('put-credential', { params, body });
+  const stored = (await api.call('list-credentials')).items.find((item) => item.name === spec.credential);
+  const isUsable = stored !== undefined && !stored.deleting;
+  if (!isUsable) await api.call('put-credential', { params, body, mustBeNew: stored === undefined });
   await saveChannel();
-  if (!isNew) await api.call('put-credential', { params, body });
+  if (isUsable) await api.call('put-credential', { params, body });
 }
 
 const linkDialog = confirm(

@@ -159,9 +159,24 @@ describe('If-Match', () => {
       412,
       'PreconditionFailed',
     );
-    expect(refused.hint).toContain('Fetch the current version');
+    expect(refused).toMatchObject({ reason: 'changed', changedBy: 'ada' });
     expect((await server.send('GET', '/api/v1/kill-switch', { as: 'vera' })).body.stopped).toBe(true);
     // Turning it on does not require an ETag.
     expect((await setKillSwitch(server, true)).status).toBe(200);
   });
+
+  test('accepts an ETag that a proxy has marked as weak', async () => {
+    const server = await startTestServer();
+    expect((await setKillSwitch(server, true, `W/${await getEtag(server)}`)).status).toBe(200);
+  });
+});
+
+test('an edit does not restore a runbook that was archived after it began', async () => {
+  const server = await startTestServer();
+  const source = 'name: check\ntitle: Check\nsteps:\n  - name: Look\n    manual: Look at the queue\n';
+  const save = (base?: object) => server.send('POST', '/api/v1/runbooks', { as: 'owner', body: { source, base } });
+  await save();
+  await server.send('DELETE', '/api/v1/runbooks/check', { as: 'owner' });
+  expectProblem(await save({ name: 'check', version: 1, archived: false }), 409, 'Conflict');
+  expect((await save({ name: 'check', version: 1, archived: true })).status).toBe(200);
 });
