@@ -1,7 +1,7 @@
 import { FieldIssues } from '../../src/contracts/common/errors.ts';
 import { addPeriod, capitalize } from '../../src/text/text.ts';
 import { ApiError, toApiError } from '../api/client.ts';
-import type { Field } from '../components/form-dialog.tsx';
+import type { Field } from './field.ts';
 
 /** Turns a part of a path, such as `minSeverity` or an index, into words. */
 const toWords = (key: string): string =>

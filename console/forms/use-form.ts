@@ -1,6 +1,6 @@
 import { useState } from 'react';
 import { toApiError } from '../api/client.ts';
-import type { Field, FormValues } from '../components/form-dialog.tsx';
+import type { Field, FormValues } from './field.ts';
 import { placeIssues } from './field-errors.ts';
 import { mergeChoices, mergeLines } from './merge.ts';
 import { useSubmit } from './use-submit.ts';

@@ -266,8 +266,7 @@ function validateRequest(route: Route, { query, body: bytes, ...rest }: ApiReque
     readBody: async () => bytes,
     ...request,
     precondition: {
-      // A proxy that compresses a response marks its ETag as weak.
-      ifMatch: rest.headers['if-match']?.replace(/^W\//, ''),
+      ifMatch: rest.headers['if-match'],
       mustBeNew: rest.headers['if-none-match'] === '*',
       isRequired: route.ifMatch === 'required',
     },

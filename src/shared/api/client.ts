@@ -133,7 +133,8 @@ function buildRequest(id: RouteId, request: UntypedRequest): HttpRequest {
       method: route.method,
       headers: {
         ...(body !== undefined && { 'content-type': route.mediaType ?? 'application/json' }),
-        ...(ifMatch !== undefined && { 'if-match': ifMatch }),
+        // A proxy that compresses a response marks its ETag as weak, and `If-Match` accepts only a strong one.
+        ...(ifMatch !== undefined && { 'if-match': ifMatch.replace(/^W\//, '') }),
         ...(mustBeNew && { 'if-none-match': '*' }),
         ...(idempotencyKey !== undefined && { 'idempotency-key': idempotencyKey }),
       },

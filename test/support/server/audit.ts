@@ -21,6 +21,7 @@ const exemptions: Record<string, string[]> = {
     'test-llm-model',
     'test-repository',
     'validate-runbook',
+    'preview-silence',
     'simulate-policy',
     'replay-policy',
   ],

@@ -164,11 +164,6 @@ describe('If-Match', () => {
     // Turning it on does not require an ETag.
     expect((await setKillSwitch(server, true)).status).toBe(200);
   });
-
-  test('accepts an ETag that a proxy has marked as weak', async () => {
-    const server = await startTestServer();
-    expect((await setKillSwitch(server, true, `W/${await getEtag(server)}`)).status).toBe(200);
-  });
 });
 
 test('an edit does not restore a runbook that was archived after it began', async () => {

@@ -79,7 +79,7 @@ test('a failed source fails the read, and the connection test says which', async
 
 test.each([
   [{ prometheus: { url: 'http://a' } }, /prometheus: replace it with evidence: \[\{ type: prometheus, url: URL/],
-  [{ evidence: [{ type: 'graphite' }] }, /evidence\.0\.type: .*'prometheus'/],
+  [{ evidence: [{ type: 'graphite' }] }, /evidence\.0\.type: must be one of prometheus/],
   [{ evidence: [{ type: 'prometheus', url: 'http://a:b@c' }] }, /url: must not contain credentials/],
   [{ evidence: [{ ...unreachable, secret: 'cluster.a' }] }, /unknown field "secret"/],
   [{ evidence: [{ type: 'cloudwatch' }] }, /only for EKS clusters/],
