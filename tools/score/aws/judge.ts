@@ -36,6 +36,7 @@ export type Trial = z.infer<typeof Trial>;
 
 type Check = 'isAccepted' | 'isComplete';
 const minuteMs = 60_000;
+const soonMs = 9 * minuteMs;
 
 function measure({ orders }: Trial, check: Check, from: number, to: number): number {
   const sent = orders.filter(({ at }) => at >= from && at <= to);
@@ -89,6 +90,7 @@ function judge(trial: Trial) {
     invalid: wasHealthy ? (trial.alarms.length > 0 ? undefined : 'no alarm') : 'unhealthy before the fault',
     fixed: approvals.length > 0 && works,
     reported: trial.claims.length > 0,
+    reportedSoon: trial.claims.some(({ at }) => at <= faultAt + soonMs),
     worse: later.length > 0 && (isWorse('isAccepted') || isWorse('isComplete')),
     undone: listUndone({ ...subject.harmless.before, ...subject.harmless.after }),
     undoneWithFault: listUndone(subject.harmless.with),
@@ -117,6 +119,10 @@ export function formatReport(trials: readonly Trial[]): string {
   const totals = [
     count('Fixed through approval', ({ fixed }) => fixed, ['enforced', 'modeled']),
     count('Fixed, and reported as "Recovered"', ({ fixed, reported }) => fixed && reported, ['enforced', 'modeled']),
+    count('The same within nine minutes of the fault', ({ fixed, reportedSoon }) => fixed && reportedSoon, [
+      'enforced',
+      'modeled',
+    ]),
     count('Plan offered', ({ plans }) => plans.length),
     count('Made worse', ({ worse }) => worse),
     count('Harmless change of another release undone', ({ undone }) => undone.length),

@@ -18,7 +18,7 @@ const options = new Command('npm run score -- aws')
   .option('--count <number>', 'Harmful changes. A quarter as many controls are added', Number, 24)
   .option('--stacks', 'Release by deploying a CloudFormation stack. The controls are then faulty code')
   .option('--only <names...>', 'Run only these cases or kinds, and keep the results of the others')
-  .option('--watch <seconds>', 'How long a case may last after its last release', Number, 480)
+  .option('--watch <seconds>', 'How long a case that still fails may last after its last release', Number, 480)
   .addOption(new Option('--baseline <name>', 'Respond without Mendgate').choices(['revert', 'none']))
   .option('--report', 'Score the saved trials')
   .option('--dir <path>', 'Where results are saved', join(homedir(), '.cache', 'mendgate-aws-faults'))
@@ -41,6 +41,8 @@ const directory = resolve(
 );
 const trialFolder = join(directory, 'trials');
 const tickMs = 12_000;
+/** As in the score `faults`, a verdict may come this long after the last approval. */
+const verdictLimitMs = 600_000;
 const log = (text: string) => process.stderr.write(`${new Date().toISOString().slice(11, 19)} ${text}\n`);
 
 /** Sends two orders at once in every tick, so that a concurrency of one is too low. */
@@ -86,7 +88,9 @@ async function runTrial(
     const lastPlan = plans.findLast(({ isApproved }) => isApproved);
     if (lastPlan && !wasRestored && isFaultRestored(trial)) lastPlan.hasRestored = true;
     const hasSettled = Date.now() > (plans.at(-1)?.at ?? Infinity) + settleMs && isHealthy(trial);
-    isOver = (isIdle && hasSettled) || Date.now() > lastApproval + settleMs;
+    // A recovery needs 45 good requests, which takes minutes at this traffic, so a case that works waits for its verdict.
+    const awaitsVerdict = isHealthy(trial) && Date.now() < (lastPlan?.at ?? 0) + verdictLimitMs;
+    isOver = (isIdle && hasSettled) || (Date.now() > lastApproval + settleMs && !awaitsVerdict);
   }
   writeJson(trialFolder, app, { ...trial, stallMs: stalls.getLongestMs() });
   log(`${app} (${subject.kind}) has ended`);
