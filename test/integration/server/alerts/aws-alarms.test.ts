@@ -414,6 +414,39 @@ test.each([
   expect(server.listInputs(update)).toEqual([{ FunctionVersion: '1', RevisionId: 'r1' }]);
 });
 
+test('a rollback that ends a stop of three minutes is a recovery, if the function had never been idle', async () => {
+  const alias = { Name: 'live', FunctionVersion: '2', RevisionId: 'r1' };
+  const [stoppedAt, restoredAt] = [changedAt + 1140, changedAt + 1320];
+  const server = await start({
+    alarm: { namespace: 'AWS/Lambda', name: 'Invocations', dimensions: { FunctionName: 'orders' } },
+    metric: (name, time, { ExecutedVersion }) =>
+      name === 'Invocations' && !ExecutedVersion && (time < stoppedAt || time >= restoredAt) ? 100 : undefined,
+    operations: {
+      'GET /functions/orders/configuration': () => ({
+        FunctionArn: 'arn',
+        State: 'Active',
+        Timeout: 3,
+        MemorySize: 128,
+      }),
+      'GET /functions/orders/aliases': () => ({ Aliases: [alias] }),
+      'GET /functions/orders/concurrency': () => ({}),
+      'GET /event-source-mappings': () => ({}),
+      'PUT /functions/orders/aliases/live': (input) => Object.assign(alias, input),
+    },
+  });
+  const { id: incident } = await server.finish();
+  const steps = [{ name: 'Roll back', uses: 'lambda.roll-back-alias', with: { alias: 'live', version: '1' } }];
+  for (const [path, body] of Object.entries({
+    runbooks: { source: JSON.stringify({ name: 'back', title: 'Roll back', steps }) },
+    'runbooks/back/active': { version: 1 },
+    executions: { runbook: 'back', incident },
+  }))
+    expect((await server.send('POST', `/api/v1/${path}`, { as: 'owner', body })).status).toBeLessThan(300);
+  await server.approve(() => server.advance(restoredAt - Date.parse(server.now()) / 1000), { confirm: true });
+  await server.sendAlarm('OK');
+  expect((await server.finish()).status).toBe('recovered');
+});
+
 /** A dead-letter queue whose oldest message has an age in seconds, and whose source queue is consumed again. */
 function createDeadLetters({ isLost = false, age = 40 }): Scenario {
   let deadLetters = 40;

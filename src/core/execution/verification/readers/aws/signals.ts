@@ -37,6 +37,8 @@ const publishingSeconds = 180;
 const baselineSeconds = 900;
 /** Consumers must start, and CloudWatch must publish the age of the oldest message. */
 const backlogLagSeconds = 600;
+/** A pause is compared with those between this many earlier minutes with requests, so one in as many is chance. */
+const minUsualMinutes = 50;
 const maxResources = 12;
 
 /** The usual share is recorded once, because the metrics that are read move on. */
@@ -124,9 +126,16 @@ function readRequests(round: Round, record: ClusterStateRecord, resource: Resour
   const hadNoTasks =
     isViewOf(view, 'targetGroup') &&
     round.indicators.some((item) => item.kind === 'availability' && selectBefore(item.measurements).some(isBad));
-  const stopMessage = (mustWork || hadNoTasks) && state.wasActive ? `${label} had no ${role}` : undefined;
+  const stopMessage = `${label} had no ${role}`;
+  const isSilenceBad = (mustWork || hadNoTasks) && state.wasActive;
 
-  const timeline = measureBefore(previous?.measurements ?? [], counts, { state, brokenAt, hadNoTasks, stopMessage });
+  const timeline = measureBefore(previous?.measurements ?? [], counts, {
+    state,
+    brokenAt,
+    hadNoTasks,
+    isSilenceBad,
+    stopMessage,
+  });
   // An invocation is reported when it ends, so a raised timeout hides for that long those that still hang.
   const hiddenSeconds = timeoutSeconds > Math.max(periodSeconds, state.timeoutSeconds) ? timeoutSeconds : 0;
   const { elapsedSeconds, rollout } = round;
@@ -147,26 +156,43 @@ interface Fault {
   state: State;
   brokenAt: number;
   hadNoTasks: boolean;
-  /** Set if a lack of requests is a symptom. */
-  stopMessage: string | undefined;
+  /** Set if any lack of requests is a symptom. Otherwise, only an unusual pause is one. */
+  isSilenceBad: boolean;
+  stopMessage: string;
 }
 
 /** Measures the time before the fix. Its last datapoints may arrive only after the fix. */
 function measureBefore(
   recorded: readonly Measurement[],
   counts: readonly RequestCount[],
-  { state, brokenAt, hadNoTasks, stopMessage }: Fault,
+  { state, brokenAt, hadNoTasks, isSilenceBad, stopMessage }: Fault,
 ): Measurement[] {
   const start = Math.max(-baselineSeconds, brokenAt - publishingSeconds);
   const before = counts.filter(({ from, to }) => to <= 0 && from >= start);
   const timeline = addMeasurements(selectBefore(recorded).filter(isConclusive), measureRequests([], before, state));
   if (timeline.some(isBad)) return timeline;
   const stoppedAt = Math.max(brokenAt, timeline.findLast(({ total }) => total)?.to ?? brokenAt);
-  if (stopMessage !== undefined && -stoppedAt > publishingSeconds + periodSeconds)
+  if (
+    (isSilenceBad && -stoppedAt > publishingSeconds + periodSeconds) ||
+    (stoppedAt < 0 && hasUnusualPause(counts, brokenAt))
+  )
     return [...timeline, { from: stoppedAt, to: 0, is: 'bad', message: stopMessage }];
   if (timeline.length === 0) return [{ from: start, to: 0, is: 'good', total: 0 }];
   // What was served before the tasks stopped is not the state that the fix has replaced.
   return hadNoTasks ? timeline.filter(({ from }) => from >= brokenAt) : timeline;
+}
+
+/**
+ * Whether the requests paused between a fault and its fix for longer than they ever did before. A datapoint after the
+ * pause shows that CloudWatch is not just late.
+ */
+function hasUnusualPause(counts: readonly RequestCount[], brokenAt: number): boolean {
+  const pauses = counts.flatMap(({ to }, index) => {
+    const next = counts[index + 1];
+    return next && to < 0 ? { endsAt: next.from, seconds: Math.round(Math.min(0, next.from) - to) } : [];
+  });
+  const usual = pauses.filter(({ endsAt }) => endsAt <= brokenAt).map(({ seconds }) => seconds);
+  return usual.length >= minUsualMinutes && (pauses.at(-1)?.seconds ?? 0) >= Math.max(...usual) + periodSeconds;
 }
 
 /** Says what the time after the last datapoint shows. CloudWatch has no datapoint for a minute without requests. */
