@@ -48,6 +48,8 @@ export const Change = z.looseObject({
   at: Instant,
   /** Set if the exact time is unknown: the last time that the resource was seen without the change. */
   notBefore: Instant.optional(),
+  /** AWS dates only the last of several edits. The other fields can have changed at any time since this one. */
+  editedSince: Instant.optional(),
   /** The field manager, user or pipeline. */
   by: text.optional(),
   object: z.looseObject({ kind: text, namespace: text.optional(), name: text }),

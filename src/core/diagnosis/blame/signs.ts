@@ -96,10 +96,9 @@ const getsLessWork = ({ component, examination: { source } }: Candidate): boolea
 /** Whether the changed resource itself shows a new fault, and its platform counts failures. Logs alone show none. */
 const failsWithChange = ({ component, field, examination: { path } }: Candidate): boolean =>
   field.weight > maxIdleWeight &&
-  (isReported(component) ||
-    countsOwnErrors(component) ||
-    component.errors.some(({ severity }) => severity === 'error')) &&
-  path.keys().some(({ health }) => health !== 'healthy');
+  (countsOwnErrors(component) ||
+    ((isReported(component) || component.errors.some(({ severity }) => severity === 'error')) &&
+      path.keys().some(({ health }) => health !== 'healthy')));
 
 const isNewImage = ({ change, field }: Candidate): boolean => change.isTraceable && field.diff?.path.at(-1) === 'image';
 

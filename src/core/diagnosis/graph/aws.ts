@@ -242,7 +242,11 @@ function findCallee({ entry, matches }: LogPattern, callees: readonly AwsCompone
 export function countsOwnErrors(component: Component): boolean {
   if (!isAwsComponent(component) || !runsCode(component.view)) return false;
   const groups = component.callers.filter(({ resource }) => resource.kind === awsKinds.targetGroup);
-  return [component, ...groups].flatMap(listSymptoms).some(({ role }) => role === 'errors');
+  // An alarm can fire on the first few failures. They count if the program has logged an error.
+  const hasLogged = component.observations.some((item) => item.type === 'log' && item.age !== 'usual');
+  return [component, ...groups]
+    .flatMap(({ signals }) => signals)
+    .some(({ role, isWorse, ended }) => role === 'errors' && (isWorse || (hasLogged && !ended)));
 }
 
 /** Whether a resource refuses more requests than usual because of a limit. */

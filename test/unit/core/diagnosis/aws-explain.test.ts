@@ -95,6 +95,16 @@ describe('a change is undone', () => {
       ['env[TABLE].value'],
     ],
     [
+      'without the loose limit that came with the field that the errors name',
+      changed(
+        failing('ERROR table crats not found'),
+        onset,
+        { timeout: 30, ...renamed[0] },
+        { timeout: 25, ...renamed[1] },
+      ),
+      ['env[TABLE].value'],
+    ],
+    [
       'if a call fails at the address that it set',
       changed(failing(refused), onset, env({ PAY: 'api.example.com' }), env({ PAY: 'pay.example.com' })),
       ['env[PAY].value'],

@@ -299,7 +299,7 @@ describe('the result', () => {
 
   test('of workers-stop-polling shows the idle consumer, whose redeployment is an option', async () => {
     const [finding] = (await collect('workers-stop-polling', worker)).result().findings;
-    expect(finding?.evidence[1]?.message).toMatch(/^CPUUtilization fell/);
+    expect(messages(finding?.evidence)).toContainEqual(expect.stringMatching(/^CPUUtilization fell/));
     expect(finding?.actions.filter(({ executable, onRequest }) => executable || onRequest)).toMatchObject([
       { id: 'ecs.redeploy', target: { name: 'mailer' }, onRequest: true },
     ]);

@@ -70,19 +70,25 @@ function listOtherParts(change: StandingChange, all: readonly AwsComponent[], as
   );
 }
 
-/** Undoing a likely change leaves its raised limits and new variables alone, unless there is a reason to blame them. */
+/**
+ * Undoing a likely change leaves its loose limits and new variables alone, unless the evidence singles them out or nothing
+ * else in the change can be at fault.
+ */
 function listRiskyFields(
   component: AwsComponent,
   change: StandingChange,
   { suspected }: ReleaseAssessment,
 ): FieldDiff[] {
   const { diff = [], published = [] } = change;
+  const isLikely = (field: FieldDiff) =>
+    singlesOut(suspected.get(field)) || weighSetting(component, change, field) >= 1;
+  const isSuspected = (field: FieldDiff) => suspected.has(field) && !diff.some(isLikely);
   return diff.filter(
     (field) =>
-      suspected.has(field) ||
+      isLikely(field) ||
+      isSuspected(field) ||
       (field.path[0] === 'aliases' && published.some((edit) => suspected.has(edit))) ||
-      getSetting(component.view, field).detailOf !== undefined ||
-      weighSetting(component, change, field) >= 1,
+      getSetting(component.view, field).detailOf !== undefined,
   );
 }
 

@@ -175,10 +175,12 @@ function describeChanges(
       .sort()
       .at(-1),
   );
+  const hasSeveralEdits = (fields: typeof diff) =>
+    fields.filter(({ path }) => findSetting(common.object.kind, path).detailOf === undefined).length > 1;
   const type = 'updated' as const;
   return [
     ...[...byTime].map(([at, diff]) => ({
-      ...(at ? { ...dated, at } : common),
+      ...(at ? { ...dated, at, ...(hasSeveralEdits(diff) && { editedSince: notBefore }) } : common),
       type,
       diff,
       message: summarizeDiff(diff),

@@ -63,7 +63,15 @@ export function mergeChanges(sources: ChangeSources): Entry[] {
     const by = formatOwnManager(change.by ?? '');
     return own.some((write) => write.by === by) ? { ...change, by } : change;
   };
-  return [...attributed, ...alone].map(nameAuthor).sort((a, b) => compareByTime(b, a));
+  const dated = attributed.map((change) => addEarlierEdits(change, alone));
+  return [...dated, ...alone].map(nameAuthor).sort((a, b) => compareByTime(b, a));
+}
+
+/** Gives a change of several fields its period, unless CloudTrail shows that one call has made it. */
+function addEarlierEdits({ editedSince, ...change }: Entry, otherCalls: readonly Change[]): Entry {
+  if (editedSince === undefined) return change;
+  const isOneCall = change.by !== undefined && !otherCalls.some(({ at }) => at >= editedSince && at <= change.at);
+  return isOneCall || editedSince >= change.at ? change : { ...change, notBefore: editedSince };
 }
 
 /** Returns the recorded differences and the revisions. A revision knows better what ran before it than a baseline does. */

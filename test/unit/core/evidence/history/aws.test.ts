@@ -128,7 +128,8 @@ test('an incident finds a change at once, and late events add its time and autho
   const concurrency = [{ path: ['reservedConcurrency'], before: 50, after: 1 }];
   expect((await investigate(orders)).changes).toMatchObject([
     { notBefore: after(60), at: after(180), diff: concurrency },
-    { at: after(100), diff: env },
+    // AWS dates only the last edit of the two variables.
+    { notBefore: after(60), at: after(100), diff: env },
   ]);
 
   call('lambda:UpdateFunctionConfiguration', 99, 'ada', { functionName: 'orders' });
