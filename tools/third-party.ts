@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { globSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import manifest from '../package.json' with { type: 'json' };
 
@@ -52,6 +52,8 @@ function listPackages(inputs: readonly string[]): ShippedPackage[] {
 function formatNotice({ folder, name, version, license }: ShippedPackage): string {
   const text = readdirSync(join(root, folder))
     .filter((file) => /^(licen[cs]e|notice|copying|third-party-licen[cs]es)/i.test(file))
+    // unpdf keeps the licenses of the code that it bundles here.
+    .concat(globSync('dist/licenses/*', { cwd: join(root, folder) }).sort())
     .map((file) => readText(folder, file).trim())
     .join('\n\n');
   return `${name} ${version} (${license})\n\n${text || `See ${license}.`}\n`;

@@ -26,6 +26,7 @@ const scorers: Scorer[] = [
   { name: 'secrets', description: 'Send log lines with and without secrets to email and Slack' },
   { name: 'gitops', description: 'Plan edits of Git repositories, and check them by rendering' },
   { name: 'retrieval', description: 'Search a corpus of documents' },
+  { name: 'documents', description: 'Find the words of documents in each format' },
   { name: 'drafts', description: 'Draft runbooks from Markdown documents' },
 ];
 

@@ -1,15 +1,19 @@
 // @module-tag smoke
 import { execFile, fork } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { build, type Metafile } from 'esbuild';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import { functionIds } from '../../../lib/lambda/function-specs.ts';
+import { createProcessParser } from '../../../src/adapters/parser/parser.ts';
+import { readDocumentsTask } from '../../../src/core/knowledge/ingestion/read-documents.ts';
 import { bundleOptions } from '../../../tools/build.ts';
 import { functionSources, listFunctionEntryPoints, writeFunctionAsset } from '../../../tools/bundle-functions.ts';
+import { buildMhtml } from '../../support/builders/documents.ts';
 import { createTempDir, repoPath } from '../../support/process/run-cli.ts';
 import { installation } from './installation.ts';
 import { listLazyImports } from './lazy-imports.ts';
@@ -35,6 +39,7 @@ const locatesOwnFiles: Readonly<Record<string, string>> = {
   open: "falls back to the system's xdg-open",
   pino: 'only for transports, which Mendgate does not use',
   'thread-stream': "only for pino's transports",
+  unpdf: 'only to decode images, which Mendgate skips; see the test of documents',
   undici: 'only to shorten stack traces',
 };
 
@@ -71,6 +76,18 @@ describe.each([
   test("loads the SQL parser's WebAssembly", async () => {
     const code = "console.log(JSON.stringify(await (await import('libpg-query')).parse('SELECT 1')))";
     expect(await evaluate(directory, code)).toMatchObject({ stmts: [{ stmt: { SelectStmt: {} } }] });
+  });
+
+  test('reads documents in its parser process', async () => {
+    const parser = createProcessParser(globSync(join(directory, 'parser-worker.{js,mjs}'))[0] ?? '');
+    onTestFinished(parser.close);
+    const load = (name: string) => readFileSync(repoPath(`test/fixtures/documents/${name}`));
+    for (const file of [load('pandoc.docx'), load('chromium.pdf'), Buffer.from(buildMhtml('<p>Drain the node'))]) {
+      const chunking = { maxTokens: 256, overlapTokens: 0 };
+      const request = { input: { path: 'page', parts: [] }, chunking, createdAt: '2027-01-01T00:00:00.000Z' };
+      const results = parser.run(readDocumentsTask, request, { tenant: 'acme', bytes: Readable.from([file]) });
+      expect(JSON.stringify(await Array.fromAsync(results))).toContain('Drain the node');
+    }
   });
 
   test('includes no package that needs its own files', () => {

@@ -10,8 +10,15 @@ export interface ProcessState {
   listeners: Readonly<Record<string, number>>;
 }
 
-/** Globals that the AWS SDK and zod define on import. */
-const libraryGlobals: readonly string[] = ['awslambda', '__zod_globalConfig', '__zod_globalRegistry'];
+/** Globals that the AWS SDK, zod and PDF.js define on import. */
+const libraryGlobals: readonly string[] = [
+  'awslambda',
+  '__zod_globalConfig',
+  '__zod_globalRegistry',
+  'DOMMatrix',
+  'pdfjsLib',
+  'pdfjsWorker',
+];
 /** Powertools sets this environment variable on import. */
 const libraryVariable = 'AWS_SDK_UA_APP_ID';
 

@@ -63,7 +63,7 @@ export function listBlocks(nodes: readonly AnyNode[], getVisibility: (element: E
   /** Returns the blocks of an element that has a form of its own in Markdown. */
   function readBlock(element: Element): Block[] | undefined {
     const { name, children } = element;
-    if (/^h[1-6]$/.test(name)) return [readHeading(element)];
+    if (/^h[1-6]$/.test(name)) return readHeading(element);
     if (name === 'pre' || name === 'ac:plain-text-body') return [formatCode(readCode(element), getLanguage(element))];
     if (name === 'ul' || name === 'ol' || name === 'ac:task-list') return readList(element);
     if (name === 'table') return readTable(element);
@@ -72,9 +72,12 @@ export function listBlocks(nodes: readonly AnyNode[], getVisibility: (element: E
     return formatQuote(read(children), kind);
   }
 
-  function readHeading(element: Element): Block {
-    const text = getVisibility(element) === 'struck' ? '' : joinLines(read(element.children, true));
-    return { level: Number(element.name[1]), text: text || (getText(element).trim() && struckHeading) };
+  /** A title has no link targets, so a heading with a link is repeated as a paragraph. */
+  function readHeading(element: Element): Block[] {
+    const children = getVisibility(element) === 'struck' ? [] : element.children;
+    const [plain, linked] = [joinLines(read(children, true)), joinLines(read(children))];
+    const heading = { level: Number(element.name[1]), text: plain || (getText(element).trim() && struckHeading) };
+    return linked.includes('](') ? [heading, { text: linked }] : [heading];
   }
 
   function readCode(node: AnyNode): string {

@@ -11,7 +11,7 @@ import type { HtmlPage } from './html.ts';
 export async function convertMhtml(bytes: Buffer): Promise<HtmlPage> {
   const message = bytes.toString('latin1');
   // A browser declares the charset only in the HTML, where the library does not look for it.
-  const charset = /<meta [^<>]*charset=(?:3D)?"?([\w-]+)/i.exec(message.replace(/=\r?\n/g, ''))?.[1] ?? 'utf-8';
+  const charset = /<meta[^<>]*charset=(?:3D)?"?([\w-]+)/i.exec(message.replace(/=\r?\n/g, ''))?.[1] ?? 'utf-8';
   const declared = message.replace(/^Content-Type: text\/html$/gim, `$&; charset=${charset}`);
   const {
     text = '',
