@@ -1,7 +1,9 @@
 import Badge from '@cloudscape-design/components/badge';
-import type { ReactNode } from 'react';
+import Button from '@cloudscape-design/components/button';
+import { type ReactNode, useState } from 'react';
 import { useRoute } from 'wouter';
 import type { Citation } from '../../src/contracts/knowledge/citation.ts';
+import { shortenPassage } from '../../src/views/knowledge/passage.ts';
 import { RouterLink } from '../components/router-link.tsx';
 import { InlineText, Paragraph } from '../components/untrusted-text.tsx';
 import { formatSectionTitle } from '../view-models/format.ts';
@@ -21,10 +23,26 @@ export function DocumentLink({ document, chunk }: { document: Citation['document
   );
 }
 
+/** Shows the part of a passage that matched, with a button to show all of it. */
+function Excerpt({ passage }: { passage: Omit<Citation, 'id' | 'chunk'> }): ReactNode {
+  const [isWhole, setIsWhole] = useState(false);
+  const text = isWhole ? passage.text : shortenPassage(passage);
+  return (
+    <div className="mg-quote">
+      <Paragraph text={text} format={getPassageFormat(passage.document, text)} />
+      {text !== passage.text && (
+        <Button variant="inline-link" onClick={() => setIsWhole(true)}>
+          Show more
+        </Button>
+      )}
+    </div>
+  );
+}
+
 /** Lists passages. Each one links to its place in its document. */
 export const PassageList = ({ passages }: { passages: readonly Omit<Citation, 'id'>[] }): ReactNode => (
   <ul className="mg-evidence mg-spaced">
-    {passages.map(({ chunk, document, title, text }) => (
+    {passages.map(({ chunk, document, title, ...content }) => (
       <li key={chunk}>
         <span className="mg-metadata">
           <DocumentLink document={document} chunk={chunk} />
@@ -33,9 +51,7 @@ export const PassageList = ({ passages }: { passages: readonly Omit<Citation, 'i
         <code>
           <InlineText text={[document.path, formatSectionTitle(document.title, title)].filter(Boolean).join(' · ')} />
         </code>
-        <div className="mg-quote">
-          <Paragraph text={text} maxLength={400} format={getPassageFormat(document, text)} />
-        </div>
+        <Excerpt passage={{ document, title, ...content }} />
       </li>
     ))}
   </ul>

@@ -2,8 +2,6 @@ import type { FileResult } from '../../contracts/knowledge/ingestion.ts';
 import type { SearchResult } from '../../contracts/knowledge/search.ts';
 import { colorize, getTerminalWidth, printLine, printStderr, wrap } from './terminal.ts';
 
-const maxExcerptLines = 4;
-
 /** Prints one line per file, its errors and a total. */
 export function printFileResults(results: readonly FileResult[]): void {
   for (const { path, status, documents, duplicateOf, errors, errorCount } of results) {
@@ -26,17 +24,16 @@ export function printFileResults(results: readonly FileResult[]): void {
   printLine(`\nFiles: ${totals.join(', ')}.`);
 }
 
-/** Prints each hit with its source and the start of its text. */
+/** Prints each hit with its source and the part that matched. */
 export function printSearchResult({ status, items, warnings }: SearchResult, commandPrefix: string): void {
   for (const warning of warnings) printStderr(`Warning: ${warning}`);
   if (status === 'empty')
     printLine(`The knowledge base is empty. Add files with \`${commandPrefix} knowledge add PATH\`.`);
   if (status === 'no_match') printLine('No relevant documents found.');
-  for (const [index, { document, title, text, score }] of items.entries()) {
+  for (const [index, { document, title, excerpt, score }] of items.entries()) {
     const heading = title.startsWith(document.title) ? title : [document.title, title].filter(Boolean).join(' > ');
     printLine(`${index + 1}. ${colorize('bold', heading)}`);
     printLine(colorize('dim', `   ${document.path} (${document.type}, score ${score.toFixed(2)})`));
-    const lines = wrap(text, getTerminalWidth() - 7);
-    printLine(`   ${lines.slice(0, maxExcerptLines).join('\n   ')}${lines.length > maxExcerptLines ? ' ...' : ''}\n`);
+    printLine(`   ${wrap(excerpt, getTerminalWidth() - 3).join('\n   ')}\n`);
   }
 }

@@ -11,6 +11,8 @@ export const Citation = z.strictObject({
   /** The section heading, or an empty string. */
   title: z.string(),
   text: z.string(),
+  /** The words of the text that matched the search. Absent if the passage was not found by a search. */
+  matches: z.array(z.string()).optional(),
   /** Relevance, from 0 to 1. */
   score: z.number(),
 });

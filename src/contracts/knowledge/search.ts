@@ -24,7 +24,14 @@ export type SearchRequest = z.infer<typeof SearchRequest>;
 nameSchema({ SearchRequest }, 'A query of the knowledge base.');
 
 /** A chunk and its relevance, from 0 to 1. */
-export const SearchHit = z.strictObject({ ...Chunk.shape, score: z.number() });
+export const SearchHit = z.strictObject({
+  ...Chunk.shape,
+  score: z.number(),
+  /** The words of the text that match the query, in lowercase. A passage that matches in meaning may have none. */
+  matches: z.array(z.string()),
+  /** The part of the text that matches best, in at most 400 characters. */
+  excerpt: z.string(),
+});
 export type SearchHit = z.infer<typeof SearchHit>;
 
 /** The result of a search, best match first. */

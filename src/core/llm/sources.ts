@@ -8,6 +8,7 @@ import { shortenAround } from '../../text/excerpt.ts';
 import { formatWithDiff } from '../../views/diagnosis/evidence.ts';
 import { formatWithResource } from '../../views/diagnosis/observation.ts';
 import { describeReasons } from '../../views/incidents/status-reason.ts';
+import { formatPassage } from '../../views/knowledge/passage.ts';
 import { mayQuoteLogs } from '../knowledge/log-documents.ts';
 import { maskText } from '../platform/common/masking.ts';
 import { redactJson, redactText } from '../platform/common/redaction.ts';
@@ -95,7 +96,11 @@ function labelSources(records: readonly Source[], citations: readonly Citation[]
     ...records.map((record, index) => ({ ...record, id: `S${index + 1}` })),
     ...citations
       .filter((citation) => sendLogs || !mayQuoteLogs(citation))
-      .map(({ id, document, text }) => ({ id, from: `${document.type}: ${document.title}`, message: text })),
+      .map((citation) => ({
+        id: citation.id,
+        from: `${citation.document.type}: ${citation.document.title}`,
+        message: formatPassage(citation, maxSourceLength),
+      })),
   ].map(({ id, from, message }) => ({
     id,
     from: redactText(from),

@@ -9,6 +9,7 @@ import type { Proposal } from '../../../contracts/remediation/remediation.ts';
 import { truncateText } from '../../../text/text.ts';
 import { formatObservation } from '../../../views/diagnosis/observation.ts';
 import { findRunbookUrl } from '../../../views/incidents/matching-page.ts';
+import { formatPassage, shortenPassage } from '../../../views/knowledge/passage.ts';
 import { getSenderDescription } from '../../alerts/clusters.ts';
 import { getCause } from '../../diagnosis/causes/registry.ts';
 import { type AlertPage, findAlertPage } from '../../knowledge/alert-page.ts';
@@ -26,6 +27,9 @@ import { keys } from '../../platform/store/keys.ts';
 import { loadItem } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
 import { selectRelevantFindings } from '../relevant-findings.ts';
+
+/** A search result, or a passage that is cited without a search. */
+type Passage = Chunk & Pick<Citation, 'score' | 'matches'>;
 
 // These limits keep the reasoning record within the size limit of an item.
 const maxCauses = 3;
@@ -95,7 +99,7 @@ export async function retrieveCitations(
   };
   const similarFixes = keepBestPerDocument(keepRelated(similar.items, causes.slice(0, 1))).slice(0, maxSimilarFixes);
   const labels = new Map<string, string>();
-  const cite = (hit: SearchHit): Citation => {
+  const cite = (hit: Passage): Citation => {
     const label = labels.get(hit.id) ?? `K${labels.size + 1}`;
     labels.set(hit.id, label);
     return toCitation(hit, label);
@@ -110,7 +114,7 @@ export async function retrieveCitations(
   const hits = [...new Set([...first, ...related])].slice(0, maxTriageCitations);
   const citations = (page ? hits : await completeBestRunbook(ports.knowledge, tenant, hits)).map(cite);
   return {
-    ...(page && citations[0] && { page: { ...citations[0], title: page.section ?? '', text: formatPage(page) } }),
+    ...(page && citations[0] && { page: citePage(page, citations[0]) }),
     planCitations: Object.fromEntries(planCitations),
     citations,
     similarFixes: similarFixes.map(cite),
@@ -119,14 +123,14 @@ export async function retrieveCitations(
 }
 
 /** Cites the best runbook whole if it is short, because the section that describes a problem is seldom the one with its fix. */
-async function completeBestRunbook(index: KnowledgeIndex, tenant: string, hits: SearchHit[]): Promise<SearchHit[]> {
+async function completeBestRunbook(index: KnowledgeIndex, tenant: string, hits: Passage[]): Promise<Passage[]> {
   const best = hits.find(({ document }) => document.type === 'runbook' || document.type === 'sop');
   if (best === undefined) return hits;
   const chunks = await loadChunks(index, tenant, best.document.id);
   const text = formatPage({ chunks, document: best.document });
   if (chunks.length <= 1 || text.length > maxWholeLength) return hits;
   return hits.flatMap((hit) => {
-    if (hit === best) return { ...hit, title: '', text };
+    if (hit === best) return { ...hit, title: '', text, matches: undefined };
     return hit.document.id === best.document.id ? [] : hit;
   });
 }
@@ -152,9 +156,16 @@ export const findIncidentPage = (
     { title: redactText(incident.title), runbookUrl: findRunbookUrl(incident, alerts) },
   );
 
+/** The page is read from its start, wherever the search matched. */
+const citePage = (page: AlertPage, { matches: _matches, ...citation }: Citation): Citation => ({
+  ...citation,
+  title: page.section ?? '',
+  text: formatPage(page),
+});
+
 function formatPage({ chunks, document, section }: Omit<AlertPage, 'foundBy'>): string {
   const parts = joinSections(chunks).map(({ title, text }) =>
-    ['', section, document.title].includes(title) ? text : `## ${title.split(' > ').at(-1)}\n\n${text}`,
+    formatPassage({ document, text, title: title.slice(section === undefined ? 0 : `${section} > `.length) }),
   );
   return truncateText(parts.join('\n\n'), maxPageLength);
 }
@@ -226,9 +237,11 @@ export const listCitations = ({ planCitations, citations, similarFixes }: Reason
   keepFirst([...Object.values(planCitations), citations, similarFixes].flat(), ({ chunk }) => chunk);
 
 /** Copies a search hit into a citation with the given label. */
-export function toCitation({ id, document, title, text, score }: SearchHit, label: string): Citation {
+export function toCitation(passage: Passage, label: string): Citation {
+  const { id, document, title, matches, score } = passage;
   const { metadata: _metadata, ...reference } = document;
-  return { id: label, chunk: id, document: reference, title, text: truncateText(text, maxPassageLength), score };
+  const text = shortenPassage(passage, maxPassageLength);
+  return { id: label, chunk: id, document: reference, title, text, ...(matches && { matches }), score };
 }
 
 /** Adds the passages that were retrieved for the plan's cause. */

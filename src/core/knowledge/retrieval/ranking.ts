@@ -1,5 +1,4 @@
 import type { Chunk } from '../../../contracts/knowledge/document.ts';
-import type { SearchHit } from '../../../contracts/knowledge/search.ts';
 import type { KnowledgeSettings, RetrievalProfile } from '../../../contracts/knowledge/settings.ts';
 import { splitWords } from '../../../shared/knowledge/text.ts';
 import type { Embedding, SearchCandidates, SimilarityScale } from '../../platform/ports/knowledge.ts';
@@ -13,6 +12,9 @@ export interface RetrievedChunk extends Relevance {
   /** From 0 to 1, where 1 is the best candidate of this search. */
   score: number;
 }
+
+/** A chunk and its relevance, from 0 to 1. */
+export type ScoredChunk = Chunk & { score: number };
 
 /** A query, prepared for scoring. */
 export interface AnalyzedQuery extends WeightedQuery {
@@ -100,14 +102,14 @@ function getSimilarity({ embedding, scale = defaultScale }: AnalyzedQuery, other
 export function selectResults(
   candidates: readonly RetrievedChunk[],
   profile: RetrievalProfile & { maxPerDocument: number },
-): SearchHit[] {
+): ScoredChunk[] {
   const { preferredTypes } = profile;
   let remaining = candidates.map(({ chunk, score }) => {
     const isPreferred = preferredTypes.length === 0 || preferredTypes.includes(chunk.document.type);
     const relevance = isPreferred ? score : score * otherTypeFactor;
     return { chunk, relevance, score: relevance, words: new Set(splitWords(chunk.text)) };
   });
-  const hits: SearchHit[] = [];
+  const hits: ScoredChunk[] = [];
   const count = (field: 'id' | 'type', chunk: Chunk) =>
     hits.filter((hit) => hit.document[field] === chunk.document[field]).length;
   while (hits.length < profile.limit) {

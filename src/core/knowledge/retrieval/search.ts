@@ -2,6 +2,7 @@ import { MendgateError } from '../../../contracts/common/errors.ts';
 import { DocumentType, isSampleDocument } from '../../../contracts/knowledge/document.ts';
 import type { SearchRequest, SearchResult } from '../../../contracts/knowledge/search.ts';
 import { getPassageText, getQueryTerms, splitCamelCase } from '../../../shared/knowledge/text.ts';
+import { shortenPassage } from '../../../views/knowledge/passage.ts';
 import type {
   Embedder,
   IndexedChunk,
@@ -13,7 +14,7 @@ import type { Ports } from '../../platform/ports/ports.ts';
 import { hasDocuments, hasOwnDocuments } from '../documents.ts';
 import { type AnalyzedQuery, type RetrievedChunk, rankCandidates, selectResults } from './ranking.ts';
 import { filterRelevant } from './relevance.ts';
-import { weighQuery } from './wording.ts';
+import { createMatchFinder, weighQuery } from './wording.ts';
 
 /** The ports that a search uses. */
 export type SearchPorts = Pick<Ports, 'store' | 'settings' | 'knowledge' | 'embedder' | 'reranker'>;
@@ -116,10 +117,15 @@ export async function searchIndex(
 
   const top = candidates.slice(0, rerankCandidates);
   const reranked = await rerank(ports.reranker, text, top, timeoutSeconds / 2).catch(warn('Skipped reranking'));
-  const items = selectResults([...(reranked ?? top), ...candidates.slice(top.length)], {
+  const selected = selectResults([...(reranked ?? top), ...candidates.slice(top.length)], {
     ...profile,
     limit,
     maxPerDocument: maxPerDocument[profileName],
+  });
+  const findMatches = createMatchFinder(text);
+  const items = selected.map((chunk) => {
+    const hit = { ...chunk, matches: findMatches(chunk.text) };
+    return { ...hit, excerpt: shortenPassage(hit) };
   });
   return { status: items.length > 0 ? 'found' : 'no_match', items, warnings };
 }

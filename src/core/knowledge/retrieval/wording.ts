@@ -38,6 +38,8 @@ const typicalChunkWords = 60;
 const priorChunks = 20;
 /** Longer queries need no more shared terms than one of this weight. */
 const maxCountedWeight = 10;
+/** A citation stores its matches. */
+const maxMatches = 30;
 const headingTermWeight = 1.5;
 /** Short numbers, such as the parts of an IP address, match by coincidence. */
 const isShortNumber = (term: string): boolean => /^\d{1,2}$/.test(term);
@@ -75,6 +77,17 @@ export function weighQuery(text: string, { total, counts }: TermCounts): Weighte
     if (count === 0) unknown.add(stem(term));
   }
   return { weights, unknownTerms: unknown.size, corpusSize: total };
+}
+
+/** Returns a function that lists the words of a text that are forms of a query's terms. */
+export function createMatchFinder(query: string): (text: string) => string[] {
+  const stem = createStemmer();
+  const terms = new Set(
+    getQueryTerms(query)
+      .filter((term) => !isShortNumber(term))
+      .map(stem),
+  );
+  return (text) => [...new Set(splitWords(text))].filter((word) => terms.has(stem(word))).slice(0, maxMatches);
 }
 
 /** Returns a function that scores the wording of chunks against a query. */

@@ -13,6 +13,7 @@ import { sanitizeLine, truncateText } from '../../../text/text.ts';
 import { appendUnit, describeOnset, formatThreshold } from '../../../views/alerts/query.ts';
 import { formatWithDiff } from '../../../views/diagnosis/evidence.ts';
 import { formatWithResource, toQuote } from '../../../views/diagnosis/observation.ts';
+import { formatPassage } from '../../../views/knowledge/passage.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { findSeriesEnd, formatSeriesEnd } from '../../evidence/metrics/series-end.ts';
 import { mayQuoteLogs } from '../../knowledge/log-documents.ts';
@@ -224,7 +225,9 @@ function describeKnowledge({ knowledge }: Background, sendLogs: boolean): { best
   // An earlier incident often shares only its alert, and its first lines say what it was.
   const bestShare = first === page ? 1800 : first?.document.type === 'incident' ? 500 : 1000;
   const describe = (citation: Citation, label: string, share: number) => {
-    const lines = maskText(citation.text).split(/\n+/);
+    const masked = { ...citation, title: maskText(citation.title), text: maskText(citation.text) };
+    // A section that exceeds its share may lose its end, and with it the part that matched.
+    const lines = formatPassage(masked, citation === first ? 2 * share : share).split(/\n+/);
     return toSection('context', `${label}: ${citation.document.title}`, lines, { share, width: share });
   };
   const outcomes = solutions.map(

@@ -105,3 +105,12 @@ test.each([
 ])('rejects %j', async (args, code, message) => {
   expectCliError(await mendgate('--data', createTempDir(), 'knowledge', ...args), code, message);
 });
+
+test('a search result shows the part of a ticket that matched, and not its header fields', async () => {
+  const data = createTempDir();
+  await knowledge(data, 'add', repoPath('test/fixtures/documents/jira-comments.csv'));
+  const { stdout } = await mendgate('--data', data, 'knowledge', 'search', 'mailer SMTP 421 too many connections');
+  expect(stdout.replace(/\s+/g, ' ')).toMatch(/^1\. OPS-412.*The mailer logs \{\{SMTP 421 too many connections/);
+  const { items } = await knowledge(data, 'search', 'invoices are not sent');
+  expect(items[0].excerpt).toContain('SMTP_POOL_SIZE=4');
+});

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { truncateText } from '../../../../text/text.ts';
+import { formatPassage } from '../../../../views/knowledge/passage.ts';
 import { mayQuoteLogs } from '../../../knowledge/log-documents.ts';
 import { maskText } from '../../../platform/common/masking.ts';
 import { maxObservationLength } from '../render.ts';
@@ -24,9 +25,11 @@ export const createKnowledgeTool = ({ search, sendLogs }: ToolContext): AgentToo
       type: 'context',
       from: truncateText(`knowledge base: ${[...new Set(hits.map(({ document }) => document.title))].join('; ')}`, 300),
       text: hits
-        .map(({ document, text }) =>
-          truncateText(`${document.title}\n${maskText(text)}`, maxObservationLength / hits.length),
-        )
+        .map((hit) => {
+          const room = Math.floor(maxObservationLength / hits.length) - hit.document.title.length - 3;
+          const masked = { ...hit, title: maskText(hit.title), text: maskText(hit.text) };
+          return `${hit.document.title}\n${formatPassage(masked, room)}`;
+        })
         .join('\n\n'),
     };
   },
