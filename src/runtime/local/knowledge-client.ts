@@ -13,6 +13,7 @@ import {
   type UploadedFile,
   uploadPartBytes,
 } from '../../contracts/knowledge/ingestion.ts';
+import { isAssetName } from '../../core/knowledge/formats/signatures.ts';
 import type { Client } from '../../shared/api/client.ts';
 
 /** The knowledge API, over HTTP or in this process. */
@@ -35,15 +36,14 @@ type OnProgress = (progress: { phase: string; done: number; total: number; error
 const maxFileBytes = maxPartsPerJob * uploadPartBytes;
 /** Below the body limit of the request that creates a job, with room for the part IDs. */
 const maxOptionBytesPerJob = 40_000;
-/** Wiki exports include their style sheets. */
-const skippedNames = /^\.|^node_modules$|\.css$/;
+const skippedNames = /^\.|^node_modules$/;
 const countParts = (file: LocalFile): number => Math.ceil(file.size / uploadPartBytes);
 const getMessage = (error: unknown): string => {
   const { code, message } = error as NodeJS.ErrnoException;
   return code === 'ENOENT' ? 'No such file or folder.' : message;
 };
 
-/** Lists files and the contents of folders. In folders, skips hidden entries, links, style sheets and `node_modules`. */
+/** Lists files and the contents of folders. In folders, skips hidden entries, links, images, styles and `node_modules`. */
 export async function findFiles(paths: readonly string[]): Promise<LocalFile[]> {
   const files = new Map<string, LocalFile>();
   const visit = async (location: string): Promise<void> => {
@@ -52,7 +52,8 @@ export async function findFiles(paths: readonly string[]): Promise<LocalFile[]> 
       const stats = await stat(location);
       if (stats.isDirectory()) {
         for (const entry of await readdir(location, { withFileTypes: true }))
-          if (!skippedNames.test(entry.name) && !entry.isSymbolicLink()) await visit(join(location, entry.name));
+          if (!skippedNames.test(entry.name) && !(entry.isFile() && isAssetName(entry.name)) && !entry.isSymbolicLink())
+            await visit(join(location, entry.name));
       } else if (!stats.isFile()) files.set(location, { ...file, error: 'Not a regular file.' });
       else if (stats.size > maxFileBytes)
         files.set(location, { ...file, error: 'The file is larger than 500 MB. Split it.' });

@@ -10,7 +10,7 @@ const imageSignature = /^(\x89PNG|\xff\xd8\xff|GIF8[79]a|RIFF.{4}WEBP|(<\?xml[^>
 
 const readStart = (head: Buffer): string => head.toString('latin1');
 
-/** Whether a file of an archive is an image, a font, a style sheet, a script or a lock file of Office. */
+/** Whether a file of an archive or a folder is an image, a font, a style sheet, a script or a lock file of Office. */
 export const isAssetName = (name: string): boolean => assetName.test(name);
 
 /** Whether a file is an image. Confluence exports some without an extension. */

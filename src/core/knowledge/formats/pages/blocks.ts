@@ -18,6 +18,7 @@ const blockElements =
   /^(p|div|hr|main|section|article|aside|header|footer|address|center|form|fieldset|legend|figure|figcaption|caption|details|summary|dl|dt|dd|li|tr|td|th|option|text|ac:(layout-cell|rich-text-body|adf-content))$/;
 const panelClass =
   /(?:^|[\s_-])(warning|caution|danger|error|attention|important|note|info|information|tip|success)(?:Macro)?(?=\s|$)/;
+const softHyphen = '\u00ad';
 const maxSpan = 50;
 
 /** Lists the visible blocks of some nodes, in order. */
@@ -38,7 +39,7 @@ export function listBlocks(nodes: readonly AnyNode[], getVisibility: (element: E
       for (const block of [{ text }, ...added]) if (block.text !== '') blocks.push(block);
     };
     const visit = (node: AnyNode): void => {
-      if (isText(node)) parts.push(node.data.replace(/\s+/g, ' '));
+      if (isText(node)) parts.push(node.data.replace(/\s+/g, ' ').replaceAll(softHyphen, ''));
       if (!isTag(node)) return;
       const visibility = getVisibility(node);
       if (visibility === 'hidden' || (visibility === 'struck' && !/^h[1-6]$/.test(node.name))) return;

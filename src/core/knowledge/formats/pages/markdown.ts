@@ -1,5 +1,5 @@
 import escapeHtml from 'escape-html';
-import { Marked, type RendererObject, type TokenizerObject } from 'marked';
+import { Marked, type RendererObject, Tokenizer, type TokenizerObject } from 'marked';
 import * as z from 'zod';
 import { parseYamlDocument } from '../../../../shared/common/parse-yaml.ts';
 import { createPlaceholderTest, type HtmlPage } from './html.ts';
@@ -37,12 +37,25 @@ function createTokenizer(markdown: string): TokenizerObject {
   return {
     html: readTag,
     tag: readTag,
+    // The library drops the cells that exceed the header, which cuts off a command with a pipe.
+    table(source) {
+      const table = Tokenizer.prototype.table.call(this, source);
+      const countCells = (row: string) => row.trim().split(/(?<!^|\\)\|(?!$)/).length;
+      return table?.raw.split('\n').every((row) => countCells(row) <= table.header.length) ? table : undefined;
+    },
     // A footnote resembles the definition of a link, which is not shown.
     def: (source) => (/^ {0,3}\[\^/.test(source) ? undefined : false),
     // One tilde also strikes out words, but not in `HEAD~2..HEAD~1` or `~/a:~/b`.
     del: (source) => (/^~(~|\p{L}[^~]*[\p{L}\p{N}.]~)/u.test(source) ? false : undefined),
   };
 }
+
+/** MkDocs indents the content of its panels and tabs, which would otherwise be read as code. */
+const quotePanels = (markdown: string): string =>
+  markdown.replace(
+    /^(?:(?:!!!|\?\?\?\+?) \w|=== ").*(?:\n+ {4}.*)+/gm,
+    (panel) => `${panel.replace(/^( {4})?/gm, '> ')}\n`,
+  );
 
 function splitFrontMatter(text: string): { fields: Record<string, string>; body: string } {
   const [block = '', yaml = ''] = /^--- *\n([\s\S]{0,16384}?)\n--- *(?:\n|$)/.exec(text) ?? [];
@@ -56,5 +69,5 @@ function splitFrontMatter(text: string): { fields: Record<string, string>; body:
 export function convertMarkdown(text: string): HtmlPage {
   const { fields, body } = splitFrontMatter(text.replace(/\r\n?/g, '\n'));
   const marked = new Marked({ breaks: true, renderer, tokenizer: createTokenizer(body) });
-  return { html: marked.parse(body, { async: false }), fields };
+  return { html: marked.parse(quotePanels(body), { async: false }), fields };
 }

@@ -38,6 +38,8 @@ test.each(['pandoc.docx', 'libreoffice.pdf', 'chromium.pdf'])('reads the runbook
 
 test.each([
   ['commands outside code', 'a.md', 'rm /a/*.log /b/*.gz; DROP TABLE <table>; cp ~/a:~/b', undefined],
+  ['a command with a pipe in a table', 'a.md', '| a |\n|-|\n| `ps | grep b` |', undefined],
+  ['a panel of MkDocs', 'a.md', '!!! danger\n\n    a ~~b~~\nc', '> !!! danger\n> a\n\nc'],
   ['the numbers of steps', 'a.md', '1. a\n2. ~~b~~\n3. c', '1. a\n3. c'],
   ['the text of a struck-out heading apart', 'a.md', '## A\na\n## ~~B~~\nb', '[A] a\n[(struck-out heading)] b'],
   ['a heading that is too long for a title', 'a.md', `## ${'a '.repeat(101)}b\nc`, /a b\n\nc$/],

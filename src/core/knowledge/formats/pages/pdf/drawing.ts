@@ -20,7 +20,7 @@ export interface Drawing {
 /** How many numbers follow each operator in a path of PDF.js: move, line, cubic curve, quadratic curve and close. */
 const operandCounts = [2, 2, 6, 4, 0];
 /** In points. A thicker rectangle is a highlight or a background. */
-const maxThickness = 3;
+const maxThickness = 4;
 /** The distance of a line above the baseline, as a share of the font size, at which it crosses lowercase letters. */
 const strikeHeight = { min: 0.12, max: 0.55 };
 const words = new Intl.Segmenter('en', { granularity: 'word' });

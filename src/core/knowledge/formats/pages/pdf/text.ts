@@ -18,6 +18,7 @@ export interface TextLine {
 
 /** The size of a heading, relative to that of the body. */
 const minHeadingScale = 1.12;
+const maxHeadingLines = 3;
 /** The distance between the lines of one paragraph, relative to the font size. */
 const maxLineHeight = 1.85;
 
@@ -94,5 +95,10 @@ export function formatLines(lines: readonly TextLine[]): string {
     if (isApart || blocks.at(-1)?.tag !== tag) blocks.push({ tag, texts: [] });
     blocks.at(-1)?.texts.push(isStruck ? `<s>${escapeHtml(text)}</s>` : escapeHtml(text));
   }
-  return blocks.map(({ tag, texts }) => `<${tag}>${texts.join('<br>')}</${tag}>`).join('');
+  return blocks
+    .map(({ tag, texts }) => {
+      const name = tag !== 'pre' && texts.length > maxHeadingLines ? 'p' : tag;
+      return `<${name}>${texts.join('<br>')}</${name}>`;
+    })
+    .join('');
 }
