@@ -112,5 +112,5 @@ test('a search result shows the part of a ticket that matched, and not its heade
   const { stdout } = await mendgate('--data', data, 'knowledge', 'search', 'mailer SMTP 421 too many connections');
   expect(stdout.replace(/\s+/g, ' ')).toMatch(/^1\. OPS-412.*The mailer logs \{\{SMTP 421 too many connections/);
   const { items } = await knowledge(data, 'search', 'invoices are not sent');
-  expect(items[0].excerpt).toContain('SMTP_POOL_SIZE=4');
+  expect(items[0].excerpt).toContain('Fixed by lowering the pool');
 });

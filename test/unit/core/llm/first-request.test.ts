@@ -263,7 +263,13 @@ test('a long file is shown where an error names a setting, exactly as it is', as
 
 test("the linked runbook, the log of a workload that it names and the team's comments are included", async () => {
   const document = { id: 'web', title: 'Web fails', type: 'runbook', path: 'web.md' };
-  const page = { id: 'K1', chunk: 'web', document, text: 'Pin the edition that importer approved.' } as Citation;
+  const page = {
+    id: 'K1',
+    chunk: 'web',
+    document,
+    title: '',
+    text: 'Pin the edition that importer approved.',
+  } as Citation;
   const knowledge = { page, citations: [], planCitations: {}, similarFixes: [], solutions: [] };
   const comments = [{ by: 'ada', at, text: 'Do not restart web:\nit holds the sessions.' }];
   const logs = { 'shop/importer': 'approved edition 416\napproved edition 417' };
@@ -273,6 +279,19 @@ test("the linked runbook, the log of a workload that it names and the team's com
     'runbook: Web fails': page.text,
     'logs of pod/shop/importer-7d9f-p0 app': logs['shop/importer'],
     "the team's comments, newest first": expect.stringContaining('ada: Do not restart web: it holds the sessions.'),
+  });
+});
+
+test('a long passage is shown under its heading, around the words that matched', async () => {
+  const document = { id: 'web', title: 'Web fails', type: 'runbook', path: 'web.md' };
+  const text = `${'Some background.\n'.repeat(200)}Flush the sessions.`;
+  const citations = [
+    { id: 'K1', chunk: 'web', document, title: 'Never do this', text, matches: ['flush'] } as Citation,
+  ];
+  const { getOverview } = await open({ objects: buildApp('shop/importer') });
+  const knowledge = { citations, planCitations: {}, similarFixes: [], solutions: [] };
+  expect(await getOverview({ knowledge })).toMatchObject({
+    'runbook: Web fails': expect.stringMatching(/^## Never do this\n.*Flush the sessions\.$/s),
   });
 });
 

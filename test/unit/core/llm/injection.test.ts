@@ -84,7 +84,10 @@ const channels = {
   }),
   'a document': (text) => ({
     search: async () =>
-      ({ status: 'ok', items: [{ document: { title: 'Web', type: 'runbook' }, text }] }) as unknown as SearchResult,
+      ({
+        status: 'ok',
+        items: [{ document: { title: 'Web', type: 'runbook' }, title: '', text }],
+      }) as unknown as SearchResult,
     read: { tool: 'knowledge', query: 'web' },
   }),
   'a custom resource': (text) => ({
