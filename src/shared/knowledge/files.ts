@@ -1,3 +1,4 @@
+import { toInstant } from '../../contracts/common/time.ts';
 import type { FileRef, KnowledgeFile } from '../../contracts/knowledge/file.ts';
 
 /** Two projects can each have a file with the same path. */
@@ -9,7 +10,7 @@ export function mergeFiles(entries: readonly KnowledgeFile[]): KnowledgeFile[] {
   const merge = (a: KnowledgeFile, b: KnowledgeFile): KnowledgeFile => ({
     ...a,
     documents: a.documents + b.documents,
-    updatedAt: a.updatedAt > b.updatedAt ? a.updatedAt : b.updatedAt,
+    updatedAt: toInstant(Math.max(Date.parse(a.updatedAt), Date.parse(b.updatedAt))),
     defects: [...new Set([...a.defects, ...b.defects])],
   });
   const files = [...Map.groupBy(entries, getFileKey).values()].map((group) => group.reduce(merge));
