@@ -13,7 +13,7 @@ import { api } from '../api/client.ts';
 import { useSetting } from '../api/queries.ts';
 import { useIsShown } from '../app/features.ts';
 import { isOwner, useCurrentUser } from '../app/session.ts';
-import { type FormValues } from '../components/form-dialog.tsx';
+import type { FormValues } from '../components/form-dialog.tsx';
 import { useForm } from '../forms/use-form.ts';
 import { parseTriageEdit, type ReviewValues, toTriageValues } from '../view-models/review.ts';
 import { listReviewFields, type ReviewField, ReviewForm } from './review-form.tsx';

@@ -1,6 +1,6 @@
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
+import type { StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { getExecutionName } from '../../contracts/remediation/remediation.ts';
 import type { AnyRequest } from '../../shared/remediation/request.ts';
 import { describeReasons } from '../../views/incidents/status-reason.ts';

@@ -4,7 +4,7 @@ import type { Json } from '../../contracts/common/json.ts';
 import { addComments } from '../../contracts/incidents/comments.ts';
 import type { BandOverride, Incident, TriageCorrection } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
-import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
+import type { StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { canAccessProject } from '../../contracts/tenancy/project.ts';
 import { sanitizeLine, sanitizeText, truncateText } from '../../text/text.ts';
 import { describeReasons } from '../../views/incidents/status-reason.ts';

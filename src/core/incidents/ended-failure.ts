@@ -4,7 +4,7 @@ import { addSeconds, compareByTime, type Instant } from '../../contracts/common/
 import { defaultAlertResolveSeconds } from '../../contracts/config/settings.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
-import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
+import type { StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { hasLostRecovery } from '../../contracts/remediation/remediation.ts';
 import {
   hasFixFailed,

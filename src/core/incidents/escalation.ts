@@ -1,7 +1,7 @@
 import { isMoreSevere, type Severity } from '../../contracts/alerts/alert.ts';
 import type { AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
+import type { StatusReason } from '../../contracts/incidents/status-reason.ts';
 import type { RemediationOutcome } from '../../contracts/remediation/remediation.ts';
 import { formatResource } from '../../views/common/resource.ts';
 import { describeReasons } from '../../views/incidents/status-reason.ts';

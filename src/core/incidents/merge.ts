@@ -5,7 +5,7 @@ import type { Actor, AuditEntryDraft } from '../../contracts/incidents/audit-log
 import { copyComments } from '../../contracts/incidents/comments.ts';
 import type { AlertRecord, Incident, Triage } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
-import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
+import type { StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { formatCount } from '../../text/text.ts';
 import { getStatusName, incidentLabels } from '../../views/incidents/lifecycle.ts';
 import { describeReasons } from '../../views/incidents/status-reason.ts';

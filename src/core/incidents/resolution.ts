@@ -2,7 +2,7 @@
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { type Finding, splitFindings } from '../../contracts/diagnosis/diagnosis.ts';
 import type { AlertRecord, Incident } from '../../contracts/incidents/incident.ts';
-import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
+import type { StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { describeObjection, formatFindingTitle } from '../../views/incidents/overview.ts';
 import { listViolatedQueries } from '../diagnosis/alert-query/lapse.ts';
 import { toTargetKey } from '../evidence/format.ts';

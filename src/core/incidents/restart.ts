@@ -3,7 +3,7 @@
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
-import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
+import type { StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { getExecutionName, type Remediation } from '../../contracts/remediation/remediation.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { addPeriod } from '../../text/text.ts';

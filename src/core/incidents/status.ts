@@ -1,7 +1,7 @@
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { IncidentStatus } from '../../contracts/incidents/lifecycle.ts';
-import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
+import type { StatusReason } from '../../contracts/incidents/status-reason.ts';
 import {
   awaitsOtherFault,
   hasLostRecovery,

@@ -1,7 +1,7 @@
 import type { SuppressedAlert } from '../../contracts/alerts/suppression.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
-import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
+import type { StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { type AlarmLookup, createAlarmLookup } from '../alerts/alarms/lookup.ts';
 import { getRecheckTime, recheckAlarm } from '../alerts/alarms/suppression.ts';
 import { pruneSilences } from '../alerts/silences.ts';

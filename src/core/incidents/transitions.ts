@@ -6,7 +6,7 @@ import type { StepId } from '../../contracts/deployment/wiring.ts';
 import type { Actor, AuditEntryDraft, EventName } from '../../contracts/incidents/audit-log.ts';
 import { getAlertState, type Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
-import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
+import type { StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
 import { getStatusName } from '../../views/incidents/lifecycle.ts';
 import { describeReasons } from '../../views/incidents/status-reason.ts';

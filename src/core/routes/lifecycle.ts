@@ -1,8 +1,7 @@
 import type { SuppressedAlert } from '../../contracts/alerts/suppression.ts';
 import type { TriageFeedback } from '../../contracts/api/lifecycle.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { BandOverride, Incident } from '../../contracts/incidents/incident.ts';
-import { type IncidentView } from '../../contracts/incidents/incident.ts';
+import type { BandOverride, Incident, IncidentView } from '../../contracts/incidents/incident.ts';
 import { containsWords } from '../../views/incidents/filter.ts';
 import { toIncidentView } from '../../views/incidents/status-reason.ts';
 import { createSilence, expireSilence, listSilences } from '../alerts/silences.ts';

@@ -1,5 +1,5 @@
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
+import type { StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { emptyReasoning, type Reasoning } from '../../contracts/llm/reasoning.ts';
 import { addPeriod } from '../../text/text.ts';
 import { type AnswerPorts, readAnswer } from '../incidents/answers/read.ts';

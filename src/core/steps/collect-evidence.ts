@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { NotSentError } from '../../contracts/common/errors.ts';
 import { secondsBetween } from '../../contracts/common/time.ts';
 import type { EvidenceRecord, Incident } from '../../contracts/incidents/incident.ts';
-import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
+import type { StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { formatAwsLocation } from '../../views/common/resource.ts';
 import { collectInTurn } from '../incidents/collect/aws-queue.ts';
 import { readEvidence } from '../incidents/collect/examine.ts';

@@ -9,7 +9,7 @@ import {
   hasFiringAlerts,
   type Incident,
 } from '../../contracts/incidents/incident.ts';
-import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
+import type { StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { isUnexplained } from '../../views/diagnosis/gaps.ts';
 import { isTestIncident } from '../../views/setup/test-alert.ts';
 import { loadAlertQueries } from '../diagnosis/alert-query/collect.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
+import type { StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { findEndingAfterFix } from '../incidents/ended-failure.ts';
 import { InvestigationState } from '../incidents/llm-state.ts';
 import { concludesNoAction } from '../incidents/no-action.ts';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { Json } from '../../contracts/common/json.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { type StatusReason } from '../../contracts/incidents/status-reason.ts';
+import type { StatusReason } from '../../contracts/incidents/status-reason.ts';
 import { getOrigin } from '../../contracts/remediation/plan.ts';
 import { formatRefusal } from '../../views/incidents/status-reason.ts';
 import { hasLlm, InvestigationState, type LlmHandover } from '../incidents/llm-state.ts';

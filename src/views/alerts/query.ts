@@ -1,4 +1,4 @@
-import { AlertQueryResult, Threshold } from '../../contracts/alerts/query.ts';
+import type { AlertQueryResult, Threshold } from '../../contracts/alerts/query.ts';
 
 /** Formats a value with three significant digits. */
 export const formatValue = (value: number): string => `${Number(value.toPrecision(3))}`;

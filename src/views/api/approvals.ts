@@ -1,12 +1,12 @@
-import { ApprovalDetails } from '../../contracts/api/approvals.ts';
-import { ApprovalRequestView } from '../../contracts/api/incidents.ts';
+import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
+import type { ApprovalRequestView } from '../../contracts/api/incidents.ts';
 import type { Rejection } from '../../contracts/incidents/comments.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import {
   compareOperations,
-  Decision,
+  type Decision,
   type OperationRecord,
-  Proposal,
+  type Proposal,
 } from '../../contracts/remediation/remediation.ts';
 import { listUnacknowledged } from '../../contracts/user-steps/request.ts';
 import { awaitsDecision, describeSteps } from '../decision/steps.ts';

@@ -1,4 +1,4 @@
-import { AuthMethod, CallerCredential } from '../../contracts/auth/principal.ts';
+import type { AuthMethod, CallerCredential } from '../../contracts/auth/principal.ts';
 
 const methodLabels: Readonly<Record<AuthMethod, string>> = {
   oidc: 'single sign-on',

@@ -1,4 +1,4 @@
-import { TokenScope } from '../../contracts/auth/scopes.ts';
+import type { TokenScope } from '../../contracts/auth/scopes.ts';
 
 /** What each scope allows. A route names the scope that it needs in its `access`. */
 export const scopeDescriptions: Readonly<Record<TokenScope, string>> = {

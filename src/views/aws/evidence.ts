@@ -1,4 +1,4 @@
-import { AwsLogSource } from '../../contracts/aws/evidence.ts';
+import type { AwsLogSource } from '../../contracts/aws/evidence.ts';
 
 /** Names a log source in a message. */
 export const formatLogSource = ({ type, group }: AwsLogSource): string =>

@@ -1,5 +1,5 @@
-import { FieldDiff, FieldPath } from '../../contracts/changes/change.ts';
-import { Json } from '../../contracts/common/json.ts';
+import type { FieldDiff, FieldPath } from '../../contracts/changes/change.ts';
+import type { Json } from '../../contracts/common/json.ts';
 
 const maxValueLength = 120;
 /** Shown before the first difference between two long values. */

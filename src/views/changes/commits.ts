@@ -1,4 +1,4 @@
-import { CommitRange } from '../../contracts/changes/commits.ts';
+import type { CommitRange } from '../../contracts/changes/commits.ts';
 import { formatResource } from '../common/resource.ts';
 
 /** Shortens a commit hash, and leaves a tag as it is. */

@@ -1,5 +1,5 @@
-import { HistoryGap } from '../../contracts/changes/history.ts';
-import { Instant } from '../../contracts/common/time.ts';
+import type { HistoryGap } from '../../contracts/changes/history.ts';
+import type { Instant } from '../../contracts/common/time.ts';
 import { addPeriod } from '../../text/text.ts';
 
 const formatMinute = (at: Instant): string => at.slice(0, 16).replace('T', ' ');

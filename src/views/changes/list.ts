@@ -1,4 +1,4 @@
-import { ChangeList } from '../../contracts/api/changes.ts';
+import type { ChangeList } from '../../contracts/api/changes.ts';
 import type { ChangeReport } from '../../contracts/changes/report.ts';
 import { describeGaps } from './history.ts';
 import { buildChangeReport, toChangeView } from './report.ts';

@@ -1,7 +1,13 @@
-import { Change, type FieldDiff, type FieldPath, isOwnManager } from '../../contracts/changes/change.ts';
-import { ChangeReport, ChangeView, isMetadata, ShownField, Variable } from '../../contracts/changes/report.ts';
+import { type Change, type FieldDiff, type FieldPath, isOwnManager } from '../../contracts/changes/change.ts';
+import {
+  type ChangeReport,
+  type ChangeView,
+  isMetadata,
+  type ShownField,
+  Variable,
+} from '../../contracts/changes/report.ts';
 import type { Json } from '../../contracts/common/json.ts';
-import { compareByTime, Instant } from '../../contracts/common/time.ts';
+import { compareByTime, type Instant } from '../../contracts/common/time.ts';
 import { normalizeLine, truncateText } from '../../text/text.ts';
 import { formatFieldName } from './change.ts';
 import { findContainer, labelField } from './field-label.ts';

@@ -1,4 +1,4 @@
-import { ChannelSpec } from '../../contracts/channels/channel.ts';
+import type { ChannelSpec } from '../../contracts/channels/channel.ts';
 
 /** Formats where a channel leads, without secrets. */
 export function formatDestination(spec: ChannelSpec): string {

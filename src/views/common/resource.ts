@@ -1,4 +1,4 @@
-import { isAwsResource, isKubernetesResource, Resource } from '../../contracts/common/resource.ts';
+import { isAwsResource, isKubernetesResource, type Resource } from '../../contracts/common/resource.ts';
 import { getShortKind, isKnownKind } from '../../contracts/kubernetes/any-kind.ts';
 
 /** Formats a resource as `Deployment shop/cart`. */

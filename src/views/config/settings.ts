@@ -1,4 +1,4 @@
-import { SettingName } from '../../contracts/config/settings.ts';
+import type { SettingName } from '../../contracts/config/settings.ts';
 
 /** What each document controls, for the console and the reference. */
 export const settingDescriptions: Readonly<Record<SettingName, string>> = {

@@ -1,4 +1,4 @@
-import { PendingPlace } from '../../contracts/api/settings.ts';
+import type { PendingPlace } from '../../contracts/api/settings.ts';
 
 /** Explains the `pending` field of the kill switch. */
 export const pendingSwitchNotes: Readonly<Record<PendingPlace, string>> = {

@@ -1,7 +1,7 @@
 import {
   allowsModelSql,
-  ConnectionSpec,
-  NamedConnection,
+  type ConnectionSpec,
+  type NamedConnection,
   sharedAccess,
 } from '../../contracts/connectors/connection.ts';
 import type { ConnectionInfo } from '../../contracts/connectors/request.ts';

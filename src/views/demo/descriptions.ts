@@ -1,4 +1,4 @@
-import { DemoScenario } from '../../contracts/api/demo.ts';
+import type { DemoScenario } from '../../contracts/api/demo.ts';
 
 /** What happens in each scenario. */
 export const demoDescriptions: Readonly<Record<DemoScenario, string>> = {

@@ -1,4 +1,4 @@
-import { DatabaseIdentity } from '../../contracts/diagnosis/databases.ts';
+import type { DatabaseIdentity } from '../../contracts/diagnosis/databases.ts';
 
 /** Names a database: `shop/postgres`, or its host. */
 export const formatDatabase = ({ service, host }: Omit<DatabaseIdentity, 'engine'>): string =>

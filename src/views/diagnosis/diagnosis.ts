@@ -1,4 +1,4 @@
-import { Finding } from '../../contracts/diagnosis/diagnosis.ts';
+import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import { formatCount } from '../../text/text.ts';
 
 /** Says how long an LLM expects the fix of a finding to take, if it gave an estimate. */

@@ -1,4 +1,4 @@
-import { formatOptionValue, StoredSource } from '../../contracts/diagnosis/evidence-sources.ts';
+import { formatOptionValue, type StoredSource } from '../../contracts/diagnosis/evidence-sources.ts';
 
 /** Formats a source's options as `NAME=VALUE` pairs. */
 export const formatSourceOptions = ({ config: { type: _, ...options } }: Pick<StoredSource, 'config'>): string =>

@@ -1,4 +1,4 @@
-import { EvidenceLine } from '../../contracts/diagnosis/evidence.ts';
+import type { EvidenceLine } from '../../contracts/diagnosis/evidence.ts';
 import { listDiffLines } from '../changes/report.ts';
 
 /** Writes a piece of evidence as one line, without its source. */

@@ -1,6 +1,6 @@
-import { Instant } from '../../contracts/common/time.ts';
-import { CitedLine } from '../../contracts/diagnosis/evidence.ts';
-import { Observation, type ObservationOf } from '../../contracts/diagnosis/observation.ts';
+import type { Instant } from '../../contracts/common/time.ts';
+import type { CitedLine } from '../../contracts/diagnosis/evidence.ts';
+import type { Observation, ObservationOf } from '../../contracts/diagnosis/observation.ts';
 import { formatResource } from '../common/resource.ts';
 
 /** Formats the time of day of an observation. */

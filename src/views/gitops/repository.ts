@@ -1,4 +1,4 @@
-import { everyProject, Repository } from '../../contracts/gitops/repository.ts';
+import { everyProject, type Repository } from '../../contracts/gitops/repository.ts';
 
 /** Says what Mendgate may do in a repository, in one phrase for each use. */
 export function describeUses({ isReadOnly, reading }: Repository): string[] {

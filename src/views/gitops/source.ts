@@ -1,4 +1,4 @@
-import { RenderedEffect } from '../../contracts/gitops/source.ts';
+import type { RenderedEffect } from '../../contracts/gitops/source.ts';
 
 /** Formats an effect as one line that needs no heading. */
 export function formatEffect({ type, object, field, before, after }: RenderedEffect): string {

@@ -1,4 +1,4 @@
-import { Control } from '../../contracts/incidents/control.ts';
+import type { Control } from '../../contracts/incidents/control.ts';
 import type { StopRequest } from '../../contracts/remediation/remediation.ts';
 import { addPeriod } from '../../text/text.ts';
 

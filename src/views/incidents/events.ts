@@ -1,6 +1,5 @@
 // The one title of each audit entry, for the timeline and the postmortem.
-import type { EventName } from '../../contracts/incidents/audit-log.ts';
-import { type AuditEntry } from '../../contracts/incidents/audit-log.ts';
+import type { AuditEntry, EventName } from '../../contracts/incidents/audit-log.ts';
 import { capitalize } from '../../text/text.ts';
 import { findVerdictLabel } from './lifecycle.ts';
 

@@ -1,4 +1,4 @@
-import { EvidenceItem } from '../../contracts/incidents/evidence.ts';
+import type { EvidenceItem } from '../../contracts/incidents/evidence.ts';
 
 /** Returns the numbered lines that contain `search` in any case, or all lines if only the name does. */
 export function selectLines({ name, text }: EvidenceItem, search = ''): { number: number; text: string }[] {

@@ -1,7 +1,7 @@
-import { addSeconds, Instant } from '../../contracts/common/time.ts';
-import { Header } from '../../contracts/incidents/header.ts';
+import { addSeconds, type Instant } from '../../contracts/common/time.ts';
+import type { Header } from '../../contracts/incidents/header.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { Exhibit, type IncidentOverview } from '../../contracts/incidents/overview.ts';
+import type { Exhibit, IncidentOverview } from '../../contracts/incidents/overview.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import { isHealthyAgain, type Proposal } from '../../contracts/remediation/remediation.ts';
 import { targetsCluster } from '../../contracts/remediation/step.ts';

@@ -1,6 +1,6 @@
 // The one name that users see for each status of an incident and its plans. The section on statuses in
 // docs/reference/incidents.md is generated from this file.
-import { type StatusFields, StatusName, statusViews } from '../../contracts/incidents/lifecycle.ts';
+import { type StatusFields, type StatusName, statusViews } from '../../contracts/incidents/lifecycle.ts';
 import type { Episode } from '../../contracts/learning/episode.ts';
 import {
   type ApprovalStatus,

@@ -1,6 +1,6 @@
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { IncidentOverview } from '../../contracts/incidents/overview.ts';
+import type { IncidentOverview } from '../../contracts/incidents/overview.ts';
 import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
 import { truncateText } from '../../text/text.ts';
 import { getStatusName, incidentLabels } from './lifecycle.ts';

@@ -1,4 +1,4 @@
-import { gigabyte, ScanUsage } from '../../contracts/incidents/scan-usage.ts';
+import { gigabyte, type ScanUsage } from '../../contracts/incidents/scan-usage.ts';
 
 /** Describes the usage in one line, such as `2.40 of 20 GB scanned in 3 searches, about $0.01`. */
 export function describeScanUsage({ searches, bytes, costUsd, maxBytes, aws }: ScanUsage): string {

@@ -1,4 +1,4 @@
-import { Citation } from '../../contracts/knowledge/citation.ts';
+import type { Citation } from '../../contracts/knowledge/citation.ts';
 
 /** Formats a citation as one line, without the passage. */
 export const formatCitation = ({ id, document }: Citation): string =>

@@ -1,5 +1,5 @@
 import type { HelpReport, MetricsReport, StrategyResult } from '../../contracts/api/analytics.ts';
-import { type LlmUsageReport } from '../../contracts/api/llm.ts';
+import type { LlmUsageReport } from '../../contracts/api/llm.ts';
 import type { Dataset } from '../../contracts/learning/episode.ts';
 import type { StrategyCounts } from '../../contracts/learning/strategy.ts';
 import { formatCount } from '../../text/text.ts';

@@ -1,4 +1,4 @@
-import { StrategyScope } from '../../contracts/learning/strategy.ts';
+import type { StrategyScope } from '../../contracts/learning/strategy.ts';
 import { formatResource } from '../common/resource.ts';
 
 /** Formats a scope, such as `namespace shop in prod`. */

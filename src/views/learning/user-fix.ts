@@ -1,4 +1,4 @@
-import { UserFix } from '../../contracts/learning/user-fix.ts';
+import type { UserFix } from '../../contracts/learning/user-fix.ts';
 import { formatResource } from '../common/resource.ts';
 import { attemptLabels } from '../incidents/lifecycle.ts';
 

@@ -1,4 +1,4 @@
-import { AgentStep } from '../../contracts/llm/investigation.ts';
+import type { AgentStep } from '../../contracts/llm/investigation.ts';
 
 /** Says in one line what a step did, such as `2. Read logs of pod/shop/cart-1 app`. */
 export function describeStep({ number, tool, input }: AgentStep): string {

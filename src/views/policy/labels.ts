@@ -1,4 +1,4 @@
-import { PolicyOutcome } from '../../contracts/api/policy.ts';
+import type { PolicyOutcome } from '../../contracts/api/policy.ts';
 
 /** The name of each verdict in the console and the CLI. */
 export const verdictLabels: Readonly<Record<PolicyOutcome['verdict'], string>> = {

@@ -1,5 +1,11 @@
-import { ContainerMetrics } from '../../contracts/probes/observations.ts';
-import { Issue, ProbeReport, ProbeResult, ProbeStatus, ServiceFix } from '../../contracts/probes/report.ts';
+import type { ContainerMetrics } from '../../contracts/probes/observations.ts';
+import {
+  type Issue,
+  type ProbeReport,
+  type ProbeResult,
+  ProbeStatus,
+  type ServiceFix,
+} from '../../contracts/probes/report.ts';
 import { opinionLabel } from '../llm/opinion.ts';
 
 /** Formats bytes as whole mebibytes. */

@@ -1,4 +1,4 @@
-import { CounterPreview, SeriesMatch } from '../../contracts/probes/request-queries.ts';
+import type { CounterPreview, SeriesMatch } from '../../contracts/probes/request-queries.ts';
 import { formatCount } from '../../text/text.ts';
 
 const maxValues = 6;

@@ -1,4 +1,4 @@
-import { ProbeRunRecord } from '../../contracts/probes/schedule.ts';
+import type { ProbeRunRecord } from '../../contracts/probes/schedule.ts';
 
 /** Formats the schedule of a manifest. */
 export const formatSchedule = (intervalMinutes: number | null): string =>

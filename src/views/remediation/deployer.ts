@@ -1,4 +1,4 @@
-import { Deployer } from '../../contracts/remediation/deployer.ts';
+import type { Deployer } from '../../contracts/remediation/deployer.ts';
 
 /** Names a deployer, as in `Helm release shop`. */
 export function nameDeployer(deployer: Deployer): string {

@@ -1,4 +1,4 @@
-import { DryRunMethod } from '../../contracts/remediation/dry-run.ts';
+import type { DryRunMethod } from '../../contracts/remediation/dry-run.ts';
 
 const summaries: Record<DryRunMethod, string> = {
   server: 'Accepted by the API server.',

@@ -1,4 +1,4 @@
-import { HelmChange, HelmParameter } from '../../contracts/remediation/helm.ts';
+import type { HelmChange, HelmParameter } from '../../contracts/remediation/helm.ts';
 
 /** Formats a parameter as an option of Helm. */
 export const formatHelmParameter = ({ name, value, forceString }: HelmParameter): string =>

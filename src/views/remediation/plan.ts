@@ -1,4 +1,4 @@
-import { PlanInput } from '../../contracts/remediation/plan.ts';
+import type { PlanInput } from '../../contracts/remediation/plan.ts';
 
 /** Tells an approver what to enter for an input. */
 export function describeInput({ description, type = 'string', suggestions = [], sources = {} }: PlanInput): string {

@@ -1,4 +1,4 @@
-import { type CheckedParts, SafetyLevel, type SafetySummary } from '../../contracts/remediation/safety.ts';
+import type { CheckedParts, SafetyLevel, SafetySummary } from '../../contracts/remediation/safety.ts';
 
 /** The names that users see for the levels. */
 export const safetyLevelLabels: Readonly<Record<SafetyLevel, string>> = {

@@ -1,4 +1,4 @@
-import { Submitted } from '../../contracts/remediation/submission.ts';
+import type { Submitted } from '../../contracts/remediation/submission.ts';
 
 /** Names a submitter, such as `ada` or `owner with the token agent`. */
 export const describeSubmitter = ({ by, token }: Pick<Submitted, 'by' | 'token'>): string =>

@@ -1,5 +1,5 @@
 import { isOwnManager } from '../../contracts/changes/change.ts';
-import { TemporaryChange, TemporaryEnd } from '../../contracts/remediation/temporary-change.ts';
+import type { TemporaryChange, TemporaryEnd } from '../../contracts/remediation/temporary-change.ts';
 import { joinSentences, toSentence } from '../../text/text.ts';
 import { describeFieldDiff } from '../changes/change.ts';
 import { nameDeployer } from './deployer.ts';

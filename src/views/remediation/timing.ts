@@ -1,4 +1,4 @@
-import { FollowUp, Schedule } from '../../contracts/remediation/timing.ts';
+import type { FollowUp, Schedule } from '../../contracts/remediation/timing.ts';
 import { formatUtcMinute } from '../common/time.ts';
 
 /** Formats a schedule as "between ... and ...". */

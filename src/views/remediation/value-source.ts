@@ -1,4 +1,4 @@
-import { ValueSource, ValueSources } from '../../contracts/remediation/value-source.ts';
+import type { ValueSource, ValueSources } from '../../contracts/remediation/value-source.ts';
 
 const descriptions: Record<ValueSource, string> = {
   history: "from this resource's own history",

@@ -1,4 +1,4 @@
-import { RunbookDefinition, RunbookProblem, RunbookStep } from '../../contracts/runbooks/definition.ts';
+import type { RunbookDefinition, RunbookProblem, RunbookStep } from '../../contracts/runbooks/definition.ts';
 
 /** Says what a step does and how it is undone, for the reviewer who confirms it. */
 export function describeRunbookStep(step: RunbookStep): string {

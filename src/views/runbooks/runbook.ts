@@ -1,4 +1,4 @@
-import { Runbook, RunbookOrigin } from '../../contracts/runbooks/runbook.ts';
+import type { Runbook, RunbookOrigin } from '../../contracts/runbooks/runbook.ts';
 
 /** Says which version runs and whether a newer one exists. */
 export function describeRunbookStatus({ active, archived, latestVersion }: Runbook): string {

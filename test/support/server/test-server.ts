@@ -15,7 +15,7 @@ import type { Role } from '../../../src/contracts/auth/user.ts';
 import { addSeconds } from '../../../src/contracts/common/time.ts';
 import type { DefaultConfig } from '../../../src/contracts/config/settings.ts';
 import type { AuditEntry } from '../../../src/contracts/incidents/audit-log.ts';
-import { type IncidentView } from '../../../src/contracts/incidents/incident.ts';
+import type { IncidentView } from '../../../src/contracts/incidents/incident.ts';
 import { isSettled } from '../../../src/contracts/incidents/lifecycle.ts';
 import type { EmailMessage, EmailSender } from '../../../src/core/platform/ports/notifications.ts';
 import type { Ports } from '../../../src/core/platform/ports/ports.ts';

@@ -2,7 +2,7 @@
 
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { StatusReason } from '../../../contracts/incidents/status-reason.ts';
-import { type ReasoningNote } from '../../../contracts/llm/reasoning.ts';
+import type { ReasoningNote } from '../../../contracts/llm/reasoning.ts';
 import { keys } from '../../platform/store/keys.ts';
 import type { Conversion, ConversionContext, Migration } from '../migration.ts';
 import { convertBody } from '../migration.ts';

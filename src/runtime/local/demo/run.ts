@@ -4,7 +4,7 @@ import { setTimeout } from 'node:timers/promises';
 import * as z from 'zod';
 import type { DemoCluster } from '../../../adapters/demo/index.ts';
 import { createDemoMonitor, type DemoMonitor } from '../../../adapters/demo/monitor.ts';
-import { type PastRelease } from '../../../adapters/demo/seed.ts';
+import type { PastRelease } from '../../../adapters/demo/seed.ts';
 import { writePrivateFile } from '../../../adapters/filesystem/private-file.ts';
 import { systemClock } from '../../../adapters/shared/system-clock.ts';
 import { DemoScenario } from '../../../contracts/api/demo.ts';

@@ -23,7 +23,7 @@ async function setUp() {
 }
 
 test('incidents that wait for a user come first, by severity and age, however they are paged', async () => {
-  const { server, get, listIds } = await setUp();
+  const { server, listIds } = await setUp();
   const { store } = server.ports;
   const { incident: original } = await server.openApprovalRequest();
   const command = (body: object) => server.send('POST', `/api/v1/incidents/${original}/commands`, { as: 'ada', body });

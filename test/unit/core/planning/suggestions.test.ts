@@ -21,14 +21,6 @@ const configMap = (name: string, data: Record<string, string>): KubeObject => ({
   data,
 });
 type Recommendations = NonNullable<AnalysisResult['recommendations']>;
-const listAdvice = (object: AnalysisResult['object'], ...recommendations: Recommendations) =>
-  suggestRemediations(
-    { ...stuckRollout(), facts: {}, cause: { id: 'x', title: 'x' }, object, recommendations },
-    guardrails,
-    toRecord(),
-  )
-    .filter(({ executable }) => !executable)
-    .map(({ message }) => message);
 const cart = { kind: 'Deployment', namespace: 'shop', name: 'cart' };
 
 const revisions = [
