@@ -334,6 +334,20 @@ describe('a change is undone', () => {
     expect(explain(alarm, listing(worker, jobs), jobs).undo).toEqual(undo);
   });
 
+  test('if an alarm fires on its first two failures', () => {
+    const logs = [5.5, 5.7].map((age) => ({ at: minutesAgo(age), message: bug }));
+    const worker = { ...lambda({}, { Invocations: 50, Errors: (age) => Number(age === 6 || age === 2) }), logs };
+    const alarm: Alarm = {
+      name: 'errors',
+      state: 'ALARM',
+      condition: 'Errors > 0',
+      metricNames: ['Errors'],
+      history: worker.metrics.Errors ?? [],
+      metric: { query: '', evaluationPeriods: 1, periodSeconds: 60, threshold: { operator: '>', value: 0 } },
+    };
+    expect(explain(alarm, changed(worker, 5.9, ...renamed)).undo).toEqual(['env[TABLE].value']);
+  });
+
   test('on a service whose new tasks stop while the old ones serve', () => {
     const deployments = [{ ...deployment, taskDefinition: 'web:2', running: 0, failed: 3 }, deployment];
     const web = service({ deployments }, {}, 'Task stopped: Essential container in task exited');
