@@ -5,7 +5,7 @@ import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { OperationRecord, Remediation } from '../../contracts/remediation/remediation.ts';
 import { getPullRequestUrl, isReadPlan } from '../../contracts/remediation/step.ts';
 import type { AnyRequest } from '../../shared/remediation/request.ts';
-import { formatDuration } from '../../views/common/time.ts';
+import { formatUtcMinute } from '../../views/common/time.ts';
 import { getWatchDelay } from '../approvals/follow-ups.ts';
 import { isOpen } from '../approvals/requests.ts';
 import { toRequestFields } from '../approvals/views.ts';
@@ -100,9 +100,8 @@ async function remindIfOverdue(store: Store, incident: string, { tenant, now }: 
   for (const { kind, id, since: openedAt, task, about } of waits) {
     const since =
       kind === 'plan_approval' || kind === 'suggestion' ? await findWaitStart(store, requests, openedAt) : openedAt;
-    const seconds = secondsBetween(since, now);
-    if (seconds < maxUnansweredSeconds) continue;
-    const message = `This critical incident has waited for a human for ${formatDuration(seconds)}: ${task}`;
+    if (secondsBetween(since, now) < maxUnansweredSeconds) continue;
+    const message = `This critical incident has waited for a human since ${formatUtcMinute(since)}: ${task}`;
     const content = { at: now, event: 'reminder', alsoFor: 'escalated', audience: 'approvers', message } as const;
     await commit(store, toReminderScope({ tenant, incident, id }), async () => ({
       output: null,
