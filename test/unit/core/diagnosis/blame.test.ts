@@ -542,7 +542,6 @@ describe('a release of an ECS service', () => {
       ['SpotInterruption', 'TerminationNotice'],
       ['Your Spot Task was interrupted', 'Host maintenance'],
     ],
-    ['only their time links it to errors that go on', spot, '140', goOn, noInterruption],
     ['the errors have ended by themselves', spot, '140', noInterruption, ['[4,2]', '[8,6]'], ['[3,1]', '[8,6]']],
   ])('is not undone if %s', async ([, name, evidence, ...edits]) => {
     const { text, fixes } = await showReport(name, edits);
@@ -589,6 +588,7 @@ describe('a release of an ECS service', () => {
       onlyNewTasks,
     ],
     ['its own errors outlast an interruption', spot, 'TypeError', goOn, ownErrors],
+    ['its tasks answer with errors that nothing else explains', spot, '140', goOn, noInterruption],
   ])('is undone, and the reason is shown, if %s', async ([, name, evidence, ...edits]) => {
     const { text, fixes } = await showReport(name, edits);
     expect(text).toContain(evidence);

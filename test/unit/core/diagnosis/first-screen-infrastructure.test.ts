@@ -87,7 +87,10 @@ describe('a failed lookup', () => {
     expect(result.findings).toMatchObject([
       { object: { name: 'coredns' }, affected: expect.arrayContaining([expect.objectContaining({ name: 'orders' })]) },
     ]);
-    expect(fixes).toEqual([expect.stringMatching(/^pod\.delete: Delete pod coredns-\w+-xc2kp$/)]);
+    expect(fixes).toEqual([]);
+    expect(result.findings[0]?.actions).toContainEqual(
+      expect.objectContaining({ message: expect.stringMatching(/^Delete pod coredns-\w+-xc2kp$/), onRequest: true }),
+    );
     expect(text).toMatch(/lookup|EAI_AGAIN/);
   });
 

@@ -181,6 +181,8 @@ function findInKubeletErrors(
     const volume = /\bvolume "([^"]{1,253})"/.exec(event.message)?.[1];
     const name = missing?.name ?? findKeySource(view, volume, missing);
     if (missing === undefined || name === undefined) continue;
+    const isOld = (ageSeconds(event.last, cluster.at) ?? 0) > recentSeconds;
+    if (isOld && cluster.get({ kind: missing.kind, namespace: view.namespace, name }).is === 'found') continue;
     const evidence = [toEventEvidence(event)];
     return { ...missing, name, key: missing.key, container: undefined, pod, evidence };
   }

@@ -171,7 +171,12 @@ describe('rejections reported only in events', () => {
       'StatefulSet',
       {},
     ],
-    ['ignores: the event is an hour old', [set, failed(set, { first: 4000, last: 3600 })], 'StatefulSet', {}],
+    [
+      'detects: an old event, while the pods are still missing',
+      [set, failed(set, { first: 4000, last: 3600 })],
+      'StatefulSet',
+      expectedFacts,
+    ],
     ['ignores: zero replicas', [buildWorkload(0), failed(set)], 'StatefulSet', {}],
   ];
   test.each(cases)('%s', (_, objects, kind, expected) => {

@@ -125,7 +125,7 @@ const cases: [string, KubeObject[], RecordedQuery[], unknown][] = [
     'healthy',
   ],
   [
-    'ignores: an old mount failure',
+    'ignores: an old mount failure of an object that now exists',
     [...mounted, creating, failed('configmap "cart-conf" not found', { last: 1200 })],
     [configMaps(['cart-conf', ['app.yaml']])],
     'healthy',

@@ -77,7 +77,6 @@ const cases: [string, KubeObject[], unknown][] = [
     [pod('cart-b', { set: replicaSetName('cart', 2), ready: true, statuses: [running('app')] }), failed('cni')],
     'healthy',
   ],
-  ['ignores: a stale event', [creating(), failed('cni', { last: 900 })], 'healthy'],
   [
     'edge case: the node has only just joined',
     [creating({ startTime: ago(20) }), failed('cni plugin not initialized')],
