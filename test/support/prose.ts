@@ -36,7 +36,7 @@ export function expectProse(diagnosis: Diagnosis) {
         diagnosis: { ...diagnosis, findings, observations: [] },
       },
       ...{ remediations: [], proposals: [], approvalRequests: [], operations: [], decisions: [], alerts: [] },
-      ...{ evidence: [], related: [], verifications: new Map(), canQuote: true },
+      ...{ findings: [], evidence: [], related: [], verifications: new Map(), canQuote: true },
     } as unknown as OverviewFacts);
     return [title, why, next.text, ...executable.map(({ message = '' }) => message)];
   });

@@ -41,7 +41,11 @@ export function explainFailures(graph: Graph, location: Location, alerting: Aler
     const isAlerting = failure.reason === 'alert';
     const running = observeFailure(graph, failure, (isAlerting && alerting?.firing) || []);
     const otherSources = isAlerting && !failure.isSecondFault ? sources : [];
-    return buildHypotheses(graph, failure, running, explainFailure(graph, failure, running, otherSources));
+    const results = explainFailure(graph, failure, running, otherSources);
+    // A refused login can be reported on either of its sides.
+    return buildHypotheses(graph, failure, running, results).map((item, index) =>
+      index === 0 ? addLeads(item, listSecretReaders(failure)) : item,
+    );
   });
   return [...hypotheses, ...graph.otherResults].map((item) => linkNearby(graph, location, item));
 }
@@ -62,23 +66,24 @@ function explainFailure(
   // 1. Other pods show that the fault is not in the workload: its neighbors fail too, or its replicas work elsewhere.
   const compared = isWorkload(source) ? explainByComparison(graph, source) : undefined;
   if (compared !== undefined) return [compared];
-  // 2. The rules for known causes say why something does not run.
-  if (running === undefined) return source.results;
-  // 3. Report what the evidence states about a source that runs, or else only where the failure starts.
-  const explanation =
-    explainers
-      .values()
-      .map((explain) => explain(running))
-      .find(Boolean) ?? describeUnexplained(running, failure);
-  const isNeeded = explanation !== undefined && !hasKnownCause(running, failure, otherSources, explanation);
-  const results = isNeeded ? [toResult(explanation), ...source.results.filter(saysMoreThanFailure)] : source.results;
+  // 2. If the source runs, report what the evidence states about it, or else only where the failure starts.
+  const leads = running ? listLeads(running) : [];
+  const explanation = running && (findStatement(running) ?? describeUnexplained(running, failure, leads));
+  // 3. A known cause on the same path says more.
+  const isNeeded =
+    explanation !== undefined && running !== undefined && !hasKnownCause(running, failure, otherSources, explanation);
+  const [first, ...rest] = isNeeded
+    ? [toResult(explanation), ...source.results.filter(saysMoreThanFailure)]
+    : source.results;
   // 4. Add what else was seen, with the actions that a user or a model can choose.
-  return results.map((result, index) =>
-    index > 0
-      ? result
-      : addLeads(result, [...listSecretReaders(running), ...(namesCause(result) ? [] : listLeads(running))]),
-  );
+  return first ? [namesCause(first) ? first : addLeads(first, leads), ...rest] : [];
 }
+
+const findStatement = (running: RunningFailure): Explanation | undefined =>
+  explainers
+    .values()
+    .map((explain) => explain(running))
+    .find(Boolean);
 
 const saysMoreThanFailure = ({ category, analysis }: RuleResult): boolean => category === 'cause' || hasFixes(analysis);
 

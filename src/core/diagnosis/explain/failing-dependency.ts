@@ -50,7 +50,7 @@ export const explainByFailingDependency: Explainer<Component> = (failure) => {
   const present = isTimeout(error) ? 'does not answer in time' : 'is failing';
   const question = endedAt ? 'had an outage' : 'has an outage, and check for firewall changes';
   const advice = certificate
-    ? `For ${isGuess ? 'that dependency' : name}, ${certificate.advice}`
+    ? `For ${isGuess ? 'the server that it calls' : name}, ${certificate.advice}`
     : `Ask the owner of ${name} whether it ${question}${isWorkload(source) ? '. It is outside the cluster' : ''}`;
   return {
     cause: dependencyFailing,

@@ -19,9 +19,10 @@ import { getActivity, type LogLine, readContainerLogs } from '../../evidence/log
 import { hasKind } from '../../evidence/logs/error-kinds.ts';
 import { compareRates } from '../../evidence/logs/rates.ts';
 import type { ClusterState } from '../../evidence/types.ts';
-import { listMainErrors, listNeighbors, type RuleResult } from '../graph/component.ts';
+import { listMainErrors, listNeighbors } from '../graph/component.ts';
 import { isWorkload, type Workload } from '../graph/workload.ts';
 import { addEvidence } from '../hypothesis.ts';
+import type { Failure } from '../locate.ts';
 import { isWorkloadFailure, quoteObservations, type RunningFailure, type WorkloadFailure } from './explanation.ts';
 import { minDemandFactor } from './overload.ts';
 import { compareReplicas } from './replicas.ts';
@@ -29,13 +30,13 @@ import { compareReplicas } from './replicas.ts';
 type Option = NonNullable<AnalysisResult['options']>[number];
 
 /** Something that was seen, and the action that would help if it is the cause. */
-interface Lead {
+export interface Lead {
   evidence?: Evidence | undefined;
   option?: Option | undefined;
 }
 
 /** Adds leads to a result. Their evidence follows its first two lines, which show the failure. */
-export function addLeads(result: RuleResult, leads: readonly Lead[]): RuleResult {
+export function addLeads<T extends { analysis: AnalysisResult }>(result: T, leads: readonly Lead[]): T {
   const { analysis } = result;
   const lines = leads.flatMap(({ evidence }) => (evidence ? toCitedLine(evidence) : []));
   const { evidence } = addEvidence(
@@ -54,11 +55,13 @@ const maxLeadsOfKind = 2;
 /** Lists the leads for a failure whose cause is not known, the most specific first. */
 export function listLeads(failure: RunningFailure): Lead[] {
   if (!isWorkloadFailure(failure)) return listConsumers(failure);
-  const { cluster, source, callee } = failure;
+  const { cluster, source, callee, backlog } = failure;
+  // A restart of a queue may lose the work in it.
+  const suspects = backlog ? [] : [callee?.component ?? [], source].flat();
   const kinds = [listFailingReplicas(cluster, source), listSilent(failure), listNewClients(failure)];
   return [
     ...[...kinds, listBusy(failure), listConsumers(failure)].flatMap((leads) => leads.slice(0, maxLeadsOfKind)),
-    ...[callee?.component ?? [], source].flat().map((item) => ({ option: replacePods(item, item.view.pods) })),
+    ...suspects.map((item) => ({ option: replacePods(item, item.view.pods) })),
   ];
 }
 
@@ -69,8 +72,8 @@ export function listFailingReplicas(cluster: ClusterState, workload: Workload): 
 }
 
 /** Says when the two sides of a refused login have read their Secrets. Either can have an old value. */
-export function listSecretReaders({ source, relays }: RunningFailure): Lead[] {
-  const sides = [source, ...relays].flatMap((component) => {
+export function listSecretReaders({ source, relays }: Failure): Lead[] {
+  const sides = [...relays.toReversed(), source].flatMap((component) => {
     const refusal = listMainErrors(component).find((error) => hasKind(error, 'authentication-failed'));
     return refusal ? [component, refusal.callee?.component ?? relays.at(-1)] : [];
   });
@@ -118,7 +121,9 @@ const listSilent = ({ cluster, components, onset }: WorkloadFailure): Lead[] =>
   });
 
 /** Lists the Jobs and other clients that started as the failure began, and that use a workload on the path. */
-function listNewClients({ cluster, components, onset }: WorkloadFailure): Lead[] {
+function listNewClients({ cluster, components, onset, backlog }: WorkloadFailure): Lead[] {
+  // A queue fills because of its consumers, whoever sends the work.
+  if (backlog) return [];
   const others = [...new Set(components.map(({ view }) => view.namespace))]
     .flatMap((namespace) => listWorkloadSummaries(cluster, namespace))
     .filter(({ object }) => !components.some((item) => item.object === object));
@@ -186,11 +191,19 @@ const doubleReplicas = ({ resource: target, view }: Workload): Option | undefine
 
 const isCpuSignal = (item: Observation): boolean => item.type === 'signal' && /cpu/i.test(item.name);
 
-/** Lists the consumers of a queue in which work is waiting. Their CPU usage shows whether they are busy or idle. */
-const listConsumers = ({ source, backlog }: RunningFailure): Lead[] =>
+/** Lists the consumers of a queue in which work is waiting. Their CPU usage or their log shows whether they are busy or idle. */
+const listConsumers = ({ cluster, source, backlog }: RunningFailure): Lead[] =>
   (backlog ? listNeighbors(source, 'feeds') : []).map((consumer) => {
-    const [evidence = backlog] = quoteObservations(consumer, isCpuSignal);
-    if (isWorkload(consumer)) return { evidence, option: doubleReplicas(consumer) };
+    const [evidence] = quoteObservations(consumer, isCpuSignal);
+    if (isWorkload(consumer)) {
+      const { view } = consumer;
+      const isWorking = view.pods.some((pod) => getActivity(cluster, view, pod).is === 'working');
+      const work = {
+        from: citeObject(view),
+        message: `uses ${source.resource.name}, and keeps logging its usual work`,
+      };
+      return { evidence: evidence ?? (isWorking ? work : undefined), option: doubleReplicas(consumer) };
+    }
     const { resource: target } = consumer;
     return {
       evidence,

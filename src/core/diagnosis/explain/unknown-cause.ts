@@ -1,4 +1,5 @@
 import { citeObject } from '../../../views/diagnosis/provenance.ts';
+import { hasLostReadiness } from '../../evidence/cluster/pods/health.ts';
 import { findSharedTraits, isTelling } from '../../evidence/cluster/pods/shared-traits.ts';
 import type { Evidence } from '../../evidence/finding.ts';
 import { getMessage, hasKind } from '../../evidence/logs/error-kinds.ts';
@@ -22,11 +23,17 @@ import {
   type RunningFailure,
 } from './explanation.ts';
 import { explainByFailingDependency } from './failing-dependency.ts';
+import type { Lead } from './leads.ts';
 
 /** Says what shows at the located source, which may be no more than a single error. */
-export function describeUnexplained(running: RunningFailure, { reason, source }: Failure): Explanation | undefined {
-  // Without an alert or failing requests, errors that nothing explains are only a reason not to call their workload healthy.
-  if (reason === 'errors' || (reason === 'report' && source.results.length > 0)) return undefined;
+export function describeUnexplained(
+  running: RunningFailure,
+  { reason, source }: Failure,
+  leads: readonly Lead[],
+): Explanation | undefined {
+  const hasLead = running.hasImpact && leads.some(({ evidence }) => evidence);
+  // Without an alert, failing requests or a lead, errors are only a reason not to call their workload healthy.
+  if ((reason === 'errors' && !hasLead) || (reason === 'report' && source.results.length > 0)) return undefined;
   const [error] = source.errors.length === 0 && !source.isUnready ? source.rareErrors : [];
   if (error === undefined || source.results.length > 0)
     return source === running.source && canBeSource(running) ? describeSource(running) : undefined;
@@ -46,7 +53,8 @@ function canBeSource(failure: RunningFailure): boolean {
       (relays.length > 0 && source.observations.some((item) => item.type === 'signal' && item.isWorse))
     );
   const { view } = source;
-  const isRunning = view.unready.length + view.problems.length === 0;
+  // A pod that has only just lost its readiness has no result of a rule yet.
+  const isRunning = view.problems.length === 0 && view.unready.every(hasLostReadiness);
   return isMeasuredToFail(cluster, view) || (isRunning && (isFailing(source) || backlog !== undefined));
 }
 
