@@ -15,7 +15,7 @@ import { ScanUsage } from '../incidents/scan-usage.ts';
 import { IncidentState } from '../incidents/state.ts';
 import { Episode } from '../learning/episode.ts';
 import { CitedText, Reasoning } from '../llm/reasoning.ts';
-import { Hold } from '../remediation/policy.ts';
+import { Hold, PolicyDecision } from '../remediation/policy.ts';
 import {
   ApprovalRequest,
   ApprovalStatus,
@@ -68,6 +68,9 @@ export const ApprovalRequestView = ApprovalRequest.omit({ encryptedToken: true }
 export type ApprovalRequestView = z.infer<typeof ApprovalRequestView>;
 nameSchema({ ApprovalRequestView }, 'An open or closed approval request.');
 
+const ProposalView = Proposal.extend({ policy: PolicyDecision.optional() });
+nameSchema({ Proposal: ProposalView }, 'One attempt to fix a finding.');
+
 const count = z.int().min(0);
 
 /**
@@ -108,7 +111,7 @@ export const IncidentDetails = z.strictObject({
   /** What changed before the last diagnosis. Absent if changes were not read, which does not mean that there were none. */
   changes: ChangeReport.optional(),
   remediations: z.array(Remediation),
-  proposals: z.array(Proposal),
+  proposals: z.array(ProposalView),
   approvalRequests: z.array(ApprovalRequestView),
   decisions: z.array(Decision),
   /** Its rejected plans, and those of the incidents that its alerts came from, oldest first. None is proposed again unasked. */

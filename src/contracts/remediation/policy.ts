@@ -3,6 +3,7 @@ import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { TimeZone, WeeklyWindow } from '../common/weekly.ts';
 import { Risk } from './plan.ts';
+import { PlainGrounds, PolicyDoubt, PolicyGrounds } from './policy-grounds.ts';
 
 /**
  * The behavior of a policy band; its name is only a label. `notification_required` notifies approvers of a plan that
@@ -153,21 +154,29 @@ export type SettingRef = z.infer<typeof SettingRef>;
 nameSchema({ SettingRef }, 'The version of a setting that a decision used.');
 
 /** The result of evaluating the policy for a plan, including the matched condition and the policy version. */
-export const PolicyDecision = z.strictObject({
+export const PolicyRecord = z.strictObject({
   band: z.string(),
   flags: BandFlags,
   matched: z.string(),
   /** `suggest` means that a user runs the whole plan. */
   verdict: z.enum(['allow', 'needs_approval', 'suggest', 'refuse']),
-  reason: z.string(),
-  /** With `suggest`, a sentence for each rule or freeze that forbids the change. */
-  objections: z.array(z.string()).min(1).exactOptional(),
+  grounds: PolicyGrounds,
+  /** The more lenient band that the plan would have had, and why its facts are not trusted. */
+  overruled: z.strictObject({ band: z.string(), because: PlainGrounds }).exactOptional(),
+  doubts: z.array(PolicyDoubt).min(1).exactOptional(),
   by: SettingRef,
   /** The version of the `autonomy` setting, if that determined the verdict. */
   autonomyVersion: z.int().exactOptional(),
   /** The user who selected the band. */
   overriddenBy: z.string().exactOptional(),
-  /** What approvers must see before they decide: a doubt about the plan's target, or why an approval has lapsed. */
+});
+export type PolicyRecord = z.infer<typeof PolicyRecord>;
+
+/** A decision of the policy with its sentences, which are never stored. */
+export const PolicyDecision = PolicyRecord.extend({
+  /** The `grounds` as a sentence. */
+  reason: z.string(),
+  /** The `doubts` as sentences. */
   warning: z.string().exactOptional(),
 });
 export type PolicyDecision = z.infer<typeof PolicyDecision>;

@@ -8,7 +8,7 @@ import { StatusReason } from '../incidents/status-reason.ts';
 import { Citation } from '../knowledge/citation.ts';
 import { RunbookRef } from '../runbooks/definition.ts';
 import { ActionCall, DryRunResult, Opinion, Plan, Risk } from './plan.ts';
-import { PolicyDecision } from './policy.ts';
+import { PolicyRecord } from './policy.ts';
 import { SafetyLevel } from './safety.ts';
 import { StepOutput, UserSteps } from './step.ts';
 import { listSubmitters, Submitted } from './submission.ts';
@@ -259,7 +259,7 @@ export const Proposal = z.strictObject({
   /** Set until an LLM has had the chance to suggest the edit for a Git step. The API leaves it out. */
   editQuestion: EditQuestion.optional(),
   dryRun: DryRunResult.optional(),
-  policy: PolicyDecision.optional(),
+  policy: PolicyRecord.optional(),
   status: z.enum([
     'drafted',
     'waiting',
@@ -297,7 +297,6 @@ export const Proposal = z.strictObject({
   hasReleasedLocks: z.literal(true).optional(),
 });
 export type Proposal = z.infer<typeof Proposal>;
-nameSchema({ Proposal }, 'One attempt to fix a finding.');
 
 /** Lists the users who could have submitted or asked for a plan, and therefore cannot approve it. */
 export const listAuthors = ({ submission, askedBy = [] }: Pick<Proposal, 'submission' | 'askedBy'>): string[] => [

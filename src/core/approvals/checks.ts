@@ -7,6 +7,7 @@ import type { Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { listAuthors, type Proposal } from '../../contracts/remediation/remediation.ts';
 import type { AnyRequest, Ballot } from '../../shared/remediation/request.ts';
+import { describeReason } from '../../views/remediation/approval-reasons.ts';
 import { checkGuardrails } from '../planning/guardrails.ts';
 import { computePlanHash } from '../planning/plan-hash.ts';
 import type { Ports } from '../platform/ports/ports.ts';
@@ -89,11 +90,11 @@ async function assertWithinRules({ settings }: CheckPorts, review: Review): Prom
     );
   const facts = getProposalFacts({ incident: { value: incident }, proposal: { value: proposal } });
   const { value: policy, stamp } = await settings.read(proposal.tenant, 'policy');
-  const { verdict, reason } = evaluatePolicy(policy, facts, stamp);
-  if (verdict === 'refuse')
+  const ruling = evaluatePolicy(policy, facts, stamp);
+  if (ruling.verdict === 'refuse')
     throw new MendgateError(
       'Conflict',
-      `this plan cannot be approved: the current policy does not allow it. ${reason.replace(/\.$/, '')}`,
+      `this plan cannot be approved: the current policy does not allow it. ${describeReason(ruling).replace(/\.$/, '')}`,
       'Reject it, or approve it after the policy has changed.',
     );
 }

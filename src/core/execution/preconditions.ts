@@ -1,6 +1,7 @@
 import type { Plan } from '../../contracts/remediation/plan.ts';
-import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
+import type { PolicyRecord } from '../../contracts/remediation/policy.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
+import { describeReason } from '../../views/remediation/approval-reasons.ts';
 import type { RevalidationResult } from '../diagnosis/revalidate.ts';
 import { computePlanHash } from '../planning/plan-hash.ts';
 
@@ -18,7 +19,7 @@ export function checkPreconditions(options: {
   cluster?: string | undefined;
   /** The result of checking each precondition against fresh evidence. */
   results: readonly RevalidationResult[];
-  policy: Pick<PolicyDecision, 'verdict' | 'reason'>;
+  policy: Pick<PolicyRecord, 'verdict' | 'reason'>;
   /** What the safety check now has against the plan. */
   objection?: string | undefined;
   approved: string | undefined;
@@ -34,7 +35,7 @@ export function checkPreconditions(options: {
   if (stopped && !awaitsApproval && approved === undefined)
     return { branch: 'stopped', message: 'the kill switch is on' };
   if (policy.verdict === 'refuse')
-    return { branch: 'refused', message: `the current policy does not allow this plan. ${policy.reason}` };
+    return { branch: 'refused', message: `the current policy does not allow this plan. ${describeReason(policy)}` };
   if (policy.verdict === 'suggest') return { branch: 'changed', message: 'Mendgate may no longer run the plan itself' };
   if (approved !== undefined && approved !== computePlanHash(plan, options.cluster))
     return { branch: 'changed', message: 'the plan is not the one that was approved' };

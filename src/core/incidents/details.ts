@@ -7,6 +7,7 @@ import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import type { AnyRequest } from '../../shared/remediation/request.ts';
 import { awaitsDecision } from '../../views/decision/steps.ts';
 import { toIncidentView } from '../../views/incidents/status-reason.ts';
+import { describePolicy } from '../../views/remediation/approval-reasons.ts';
 import { describeHold } from '../../views/remediation/policy.ts';
 import { toRequestFields } from '../approvals/views.ts';
 import { prepareLocks } from '../execution/locks.ts';
@@ -157,6 +158,7 @@ async function loadRecords(
     proposals: values(proposals).map((proposal) => ({
       ...proposal,
       plan: presentPlan(proposal.plan),
+      policy: proposal.policy && describePolicy(proposal.policy),
       editQuestion: undefined,
     })),
     approvalRequests: requests,

@@ -1,4 +1,5 @@
 import type { Confirmation } from '../../contracts/remediation/remediation.ts';
+import { describePolicy } from '../../views/remediation/approval-reasons.ts';
 import { deriveCurrentRequestId, getInterruptionTopic } from '../approvals/confirmations.ts';
 import { isOpen } from '../approvals/requests.ts';
 import { loadAccepted } from '../execution/acceptance.ts';
@@ -30,7 +31,8 @@ export async function findStepLapse(
   const accepted = await loadAccepted(ports.store, proposal);
   if (getRollbackAuthorization(accepted)) return { message: 'an approver has asked for its rollback', isFinal: true };
   const facts = getProposalFacts(context);
-  const { verdict, reason } = await decideAgain(ports, proposal, { facts, now, isRunning: true });
+  const { policy } = await decideAgain(ports, proposal, { facts, now, isRunning: true });
+  const { verdict, reason } = describePolicy(policy);
   const why = reason.replace(/\.$/, '');
   if (verdict === 'refuse' || verdict === 'suggest')
     return { message: `the current policy does not allow this plan. ${why}`, isFinal: true };

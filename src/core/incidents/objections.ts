@@ -34,7 +34,7 @@ export async function findObjections(
 
 async function listPlanObjections(ports: ObjectionPorts, proposal: Proposal, facts: PolicyFacts, now: Instant) {
   const { tenant, plan } = proposal;
-  const { objections = [] } = await decideAgain(ports, proposal, { facts, now });
+  const { objections } = await decideAgain(ports, proposal, { facts, now });
   const quorum = (await ports.settings.read(tenant, 'workflow')).value.approvals?.[plan.action.risk] ?? 1;
   if (quorum === 1) return objections;
   const { isSingleApproverOn, onlyApprover } = await loadRoster(ports.store, tenant);

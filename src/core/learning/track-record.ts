@@ -1,14 +1,13 @@
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { type Episode, hasEndedSymptom } from '../../contracts/learning/episode.ts';
 import type { Strategy } from '../../contracts/learning/strategy.ts';
-import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
+import type { PolicyGrounds } from '../../contracts/remediation/policy-grounds.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { listOpenWarnings } from '../../contracts/remediation/safety.ts';
-import { formatScope } from '../../views/learning/strategy.ts';
-import { findReason, historyReasons, planReasons } from '../../views/remediation/approval-reasons.ts';
+import { findReason, historyReasons } from '../../views/remediation/approval-reasons.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
-import { decide } from '../policy/decide.ts';
+import { type Decision, decide } from '../policy/decide.ts';
 import { type DecisionInput, loadRules, type TrackRecord } from '../policy/stage.ts';
 import { withActualAutonomy } from './autonomy-decisions.ts';
 import { canEarnAutonomy, getProblem, getStrategyName, hashFix, listConnections } from './fixes.ts';
@@ -24,10 +23,10 @@ export async function decideAgain(
   { store, settings }: Pick<Ports, 'store' | 'settings'>,
   proposal: Proposal,
   input: Pick<DecisionInput, 'facts' | 'now' | 'isRunning'>,
-): Promise<PolicyDecision> {
+): Promise<Decision> {
   const { tenant, incident } = proposal;
   const record = await loadTrackRecord(store, proposal, await loadEpisodes(store, tenant, incident), input.now);
-  return decide(await loadRules(settings, tenant), { ...input, record }).policy;
+  return decide(await loadRules(settings, tenant), { ...input, record });
 }
 
 /** Loads the record of a plan's strategy. `episodes` are the incident's earlier attempts. */
@@ -39,14 +38,14 @@ export async function loadTrackRecord(
 ): Promise<TrackRecord> {
   const { plan } = proposal;
   const problem = getProblem(proposal);
-  const suspension = (await isSuspended(store, proposal, now))
-    ? 'this strategy has just failed in another plan'
+  const suspension: PolicyGrounds | undefined = (await isSuspended(store, proposal, now))
+    ? { type: 'suspended' }
     : undefined;
   const records = await loadRecords(store, proposal);
   const granted = records.find(({ autonomy }) => autonomy?.status === 'granted');
   // A success in staging says too little about production.
   const local = records.find(({ scope }) => scope.level === 'namespace');
-  const failure = episodes.every(hasEndedSymptom) ? undefined : 'an earlier plan for this incident did not succeed';
+  const failure: PolicyGrounds | undefined = episodes.every(hasEndedSymptom) ? undefined : { type: 'earlierFailure' };
   return {
     cluster: problem.cluster,
     failing: problem.resource,
@@ -55,7 +54,7 @@ export async function loadTrackRecord(
     confidence: plan.confidence,
     canEarnAutonomy: canEarnAutonomy(proposal),
     successes: local?.results.filter(Boolean).length ?? 0,
-    grant: granted && `${granted.autonomy?.by} granted autonomy to ${granted.name} for ${formatScope(granted.scope)}`,
+    grant: granted && { type: 'granted', by: granted.autonomy?.by, strategy: granted.name, scope: granted.scope },
     doubt: findDoubt(proposal, episodes),
     setback: failure ?? findRevocation(records) ?? findLocalSetback(proposal, records) ?? suspension,
     newConnection: listConnections(plan).find((name) => !(granted ?? local)?.connections.includes(name)),
@@ -77,9 +76,9 @@ async function loadRecords(store: Store, proposal: Proposal): Promise<Strategy[]
   );
 }
 
-function findDoubt({ plan }: Proposal, episodes: readonly Episode[]): string | undefined {
-  if (listOpenWarnings(plan).length > 0) return planReasons.warning;
-  if (plan.opinion && plan.opinion.verdict !== 'missing') return planReasons.opinion;
+function findDoubt({ plan }: Proposal, episodes: readonly Episode[]): PolicyGrounds | undefined {
+  if (listOpenWarnings(plan).length > 0) return { type: 'warning' };
+  if (plan.opinion && plan.opinion.verdict !== 'missing') return { type: 'opinion' };
   return findReason(historyReasons, {
     remembered: plan.strategy?.reason === 'remembered',
     llmAdvice: episodes.some(({ reflection }) => reflection?.origin === 'llm'),
@@ -87,19 +86,19 @@ function findDoubt({ plan }: Proposal, episodes: readonly Episode[]): string | u
 }
 
 /** The narrowest grant or revocation decides. */
-function findRevocation(records: readonly Strategy[]): string | undefined {
+function findRevocation(records: readonly Strategy[]): PolicyGrounds | undefined {
   const narrowest = records.findLast((record) => isRevoked(record) || record.autonomy?.status === 'granted');
-  return narrowest && isRevoked(narrowest) ? `autonomy was revoked for ${formatScope(narrowest.scope)}` : undefined;
+  return narrowest && isRevoked(narrowest) ? { type: 'revoked', scope: narrowest.scope } : undefined;
 }
 
 /** A good record elsewhere does not outweigh what last happened on this resource. */
-function findLocalSetback(proposal: Proposal, records: readonly Strategy[]): string | undefined {
+function findLocalSetback(proposal: Proposal, records: readonly Strategy[]): PolicyGrounds | undefined {
   const { fixes = [], results = [], recent = [] } = records.find(({ scope }) => scope.level === 'resource') ?? {};
   if (fixes.some((fix) => fix.last?.worked === false && fix.hash === hashFix(proposal.plan)))
-    return 'this fix failed here the last time';
-  if (results.at(-1) === false) return 'this strategy failed, recurred or was declined here the last time';
+    return { type: 'fixFailedHere' };
+  if (results.at(-1) === false) return { type: 'strategyFailedHere' };
   const last = recent.find(({ isByUser, outcome }) => !isByUser || outcome === 'unknown');
-  if (last?.outcome === 'unknown') return 'the result of its last run here is unknown';
+  if (last?.outcome === 'unknown') return { type: 'unknownResult' };
   const runs = recent.filter(({ at }) => secondsBetween(at, proposal.createdAt) < 86_400).length;
-  return runs >= maxRunsPerDay ? `this strategy has already run here ${runs} times in 24 hours` : undefined;
+  return runs >= maxRunsPerDay ? { type: 'frequent', runs } : undefined;
 }

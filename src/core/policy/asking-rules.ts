@@ -17,10 +17,6 @@ export function findAskingRule(policy: Policy, facts: PolicyFacts): PolicyCondit
 export const findApprovingRule = (policy: Policy, facts: PolicyFacts): PolicyCondition | undefined =>
   listConditions(policy).find((rule) => isAutomatic(policy.bands[rule.band]) && mayMatch(rule, facts));
 
-/** Completes "Approval is required because". */
-export const describeAskingRule = ({ id }: PolicyCondition): string =>
-  `the plan matches the rule "${id}", which always asks`;
-
 function mayMatch({ when }: PolicyCondition, facts: PolicyFacts): boolean {
   try {
     return matchesCondition(when, facts, facts.otherActions);

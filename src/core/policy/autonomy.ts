@@ -1,6 +1,7 @@
 import type { AutonomySettings, OperatingMode, ResourceMatcher } from '../../contracts/learning/settings.ts';
-import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
-import { describeAskingRule, findAskingRule } from './asking-rules.ts';
+import type { PolicyRecord } from '../../contracts/remediation/policy.ts';
+import type { PolicyGrounds } from '../../contracts/remediation/policy-grounds.ts';
+import { findAskingRule } from './asking-rules.ts';
 import { findNeedForApproval } from './evaluate.ts';
 import { type ApprovalRules, conclude, type DecisionInput, type Stage } from './stage.ts';
 
@@ -12,32 +13,31 @@ export const applyAutonomy: Stage = (decision, rules, input) => {
   if (change === undefined) return decision;
   const waived = { can_auto_apply: true, requires_approval: false, notification_required: true };
   const flags = { ...decision.flags, ...(change.verdict === 'allow' && waived) };
-  return { ...decision, ...change, flags, autonomyVersion: rules.autonomyVersion };
+  return { ...change, flags, autonomyVersion: rules.autonomyVersion };
 };
 
-function findChange(decision: PolicyDecision, { policy, autonomy }: ApprovalRules, input: DecisionInput) {
+function findChange(decision: PolicyRecord, { policy, autonomy }: ApprovalRules, input: DecisionInput) {
   const { facts, record } = input;
   const mode = getMode(autonomy, input);
   if (mode === 'assistant') return undefined;
   const isUnsure = record.confidence < autonomy.minConfidence;
-  const doubt = isUnsure
-    ? `the confidence of ${record.confidence.toFixed(2)} is below the minimum of ${autonomy.minConfidence}`
+  const doubt: PolicyGrounds | undefined = isUnsure
+    ? { type: 'lowConfidence', confidence: record.confidence, minimum: autonomy.minConfidence }
     : record.doubt;
-  if (decision.verdict === 'allow') return doubt === undefined ? undefined : conclude('needs_approval', doubt);
+  if (decision.verdict === 'allow')
+    return doubt === undefined ? undefined : conclude(decision, 'needs_approval', doubt);
   // Autonomy must not waive an approval that a user asked for, or one that the plan needs in any band.
   const isWaivable = facts.bandOverride === undefined && findNeedForApproval(policy, facts) === undefined;
   if (!record.canEarnAutonomy || !isWaivable) return undefined;
   const waiver = findWaiver(mode, autonomy, input);
   if (waiver === undefined && mode !== 'autonomous') return undefined;
   const asking = findAskingRule(policy, facts);
-  if (asking !== undefined) return conclude('needs_approval', describeAskingRule(asking));
-  if (waiver === undefined)
-    return conclude(
-      'needs_approval',
-      record.setback ?? 'the failure is novel: this fix has too few successes for it here',
-    );
+  if (asking !== undefined) return conclude(decision, 'needs_approval', { type: 'askingRule', rule: asking.id });
+  if (waiver === undefined) return conclude(decision, 'needs_approval', record.setback ?? { type: 'novel' });
   const exception = doubt ?? findException(decision, input);
-  return exception === undefined ? conclude('allow', waiver) : conclude('needs_approval', exception);
+  return exception === undefined
+    ? conclude(decision, 'allow', waiver)
+    : conclude(decision, 'needs_approval', exception);
 }
 
 function matches({ cluster, namespace, name }: ResourceMatcher, actualCluster: string, resource: Location): boolean {
@@ -62,19 +62,18 @@ export function getMode(settings: AutonomySettings, { facts, record }: DecisionI
   return (['assistant', 'supervised'] as const).find((mode) => modes.includes(mode)) ?? 'autonomous';
 }
 
-function findWaiver(mode: OperatingMode, settings: AutonomySettings, input: DecisionInput): string | undefined {
+function findWaiver(mode: OperatingMode, settings: AutonomySettings, input: DecisionInput): PolicyGrounds | undefined {
   const isKnown = mode === 'autonomous' && input.record.successes >= settings.minSuccesses;
-  return input.record.grant ?? (isKnown ? 'the mode is autonomous and the fix is known' : undefined);
+  return input.record.grant ?? (isKnown ? { type: 'known' } : undefined);
 }
 
 /** Finds a reason why a waiver does not cover this plan. */
-function findException({ matched }: PolicyDecision, { facts, record }: DecisionInput) {
-  if (matched === 'defaultBand') return 'the plan matches no rule that lets autonomy waive the approval';
-  if (facts.chosen?.isRequested) return facts.chosen.reason;
-  if (!facts.hasRollback) return 'the plan has no tested rollback';
-  if (facts.otherLocations?.length || facts.namespace !== record.failing.namespace)
-    return 'the plan changes another namespace or location';
+function findException({ matched }: PolicyRecord, { facts, record }: DecisionInput): PolicyGrounds | undefined {
+  if (matched === 'defaultBand') return { type: 'noWaivingRule' };
+  if (facts.chosen?.isRequested) return { type: facts.chosen.reason };
+  if (!facts.hasRollback) return { type: 'untestedRollback' };
+  if (facts.otherLocations?.length || facts.namespace !== record.failing.namespace) return { type: 'otherLocation' };
   // An alert label can select a runbook's connection, so a record on a test database must not cover a production one.
-  if (record.newConnection) return `the runbook has not yet worked on connection ${record.newConnection}`;
+  if (record.newConnection) return { type: 'newConnection', connection: record.newConnection };
   return record.setback;
 }

@@ -1,8 +1,9 @@
 import type { Resource } from '../../contracts/common/resource.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { type Declarations, findDeclaration } from '../../contracts/config/declarations.ts';
-import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
+import type { PolicyRecord } from '../../contracts/remediation/policy.ts';
 import { toSentence } from '../../text/text.ts';
+import { describeReason } from '../../views/remediation/approval-reasons.ts';
 import { getEarliestRunTime } from '../platform/common/maintenance-window.ts';
 import { applyAutonomy, getMode } from './autonomy.ts';
 import { applyBandOverride, evaluatePolicy } from './evaluate.ts';
@@ -16,7 +17,9 @@ const stages: readonly Stage[] = [applyBandOverride, applyAutonomy, applySafegua
 
 /** Whether a plan may run, who must agree, and when it may start. */
 export interface Decision {
-  policy: PolicyDecision;
+  policy: PolicyRecord;
+  /** If a user runs the plan, a sentence for each rule or freeze that would stop Mendgate. It cannot stop a user. */
+  objections: string[];
   /** 0 if the plan is auto-approved, suggested or refused. */
   requiredApprovals: number;
   /** The time of the decision, or the start of the next maintenance window. */
@@ -35,9 +38,12 @@ export function decide(rules: ApprovalRules, given: DecisionInput): Decision {
     evaluatePolicy(rules.policy, facts, rules.by),
   );
   const freeze = findBlockingFreeze(rules.policy, facts, now);
-  const policy = isLeftToUser ? suggest(own, freeze, facts) : own;
+  const policy = isLeftToUser
+    ? conclude(own, 'suggest', { type: facts.isSuggested ? 'notPermitted' : 'assistantMode' })
+    : own;
   return {
     policy,
+    objections: isLeftToUser ? listObjections(own, freeze) : [],
     requiredApprovals: policy.verdict === 'needs_approval' ? (rules.workflow.approvals?.[facts.risk] ?? 1) : 0,
     notBefore: getEarliestRunTime(rules.workflow.windows, now),
     freeze: policy.verdict === 'suggest' ? undefined : freeze,
@@ -55,21 +61,9 @@ function applyDeclarations(declarations: Declarations, { facts, record }: Decisi
   };
 }
 
-/** The policy cannot stop a user, so whatever would stop Mendgate becomes an objection. */
-function suggest(
-  decision: PolicyDecision,
-  freeze: string | undefined,
-  { isSuggested }: DecisionInput['facts'],
-): PolicyDecision {
-  const objections = [
-    ...(decision.verdict === 'refuse'
-      ? [`The policy would not let Mendgate make this change. ${decision.reason}`]
-      : []),
-    ...(freeze === undefined ? [] : [toSentence(freeze)]),
-  ];
-  return {
-    ...decision,
-    ...conclude('suggest', isSuggested ? 'Mendgate may not run it' : 'Mendgate is in Assistant mode'),
-    ...(objections.length > 0 && { objections }),
-  };
-}
+const listObjections = (decision: PolicyRecord, freeze: string | undefined): string[] => [
+  ...(decision.verdict === 'refuse'
+    ? [`The policy would not let Mendgate make this change. ${describeReason(decision)}`]
+    : []),
+  ...(freeze === undefined ? [] : [toSentence(freeze)]),
+];

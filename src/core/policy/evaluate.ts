@@ -5,13 +5,14 @@ import {
   isAutomatic,
   type Policy,
   type PolicyCondition,
-  type PolicyDecision,
+  type PolicyRecord,
   type SettingRef,
 } from '../../contracts/remediation/policy.ts';
+import type { PolicyGrounds } from '../../contracts/remediation/policy-grounds.ts';
 import { mayBeIrreversible } from '../../shared/remediation/irreversible-actions.ts';
 import { findReason, planReasons } from '../../views/remediation/approval-reasons.ts';
 import { listConditions } from '../../views/remediation/policy.ts';
-import { describeAskingRule, findAskingRule } from './asking-rules.ts';
+import { findAskingRule } from './asking-rules.ts';
 import { matchesCondition, matchesWithoutChosenFacts } from './conditions.ts';
 import type { PolicyFacts } from './facts.ts';
 import { findExceededLimit } from './limits.ts';
@@ -26,14 +27,14 @@ import { conclude, type Stage } from './stage.ts';
  *
  * @param by - The policy document and version, recorded in the decision.
  */
-export function evaluatePolicy(policy: Policy, facts: PolicyFacts, by: SettingRef): PolicyDecision {
+export function evaluatePolicy(policy: Policy, facts: PolicyFacts, by: SettingRef): PolicyRecord {
   const decision = listByTarget(facts)
     .map((item) => evaluateInLocation(policy, item, by))
     .reduce(pickStricterDecision);
   const excess = findExceededLimit(policy, facts);
-  if (excess !== undefined) return { ...decision, ...conclude('refuse', excess) };
+  if (excess !== undefined) return conclude(decision, 'refuse', excess);
   const asking = decision.verdict === 'allow' ? findAskingRule(policy, facts) : undefined;
-  return asking ? { ...decision, ...conclude('needs_approval', describeAskingRule(asking)) } : decision;
+  return asking ? conclude(decision, 'needs_approval', { type: 'askingRule', rule: asking.id }) : decision;
 }
 
 /**
@@ -43,15 +44,15 @@ export function evaluatePolicy(policy: Policy, facts: PolicyFacts, by: SettingRe
 export const applyBandOverride: Stage = (decision, { policy, workflow }, { facts, now }) => {
   if (facts.bandOverride === undefined) return decision;
   const { band, by, canSkipApproval, skipsUntil } = facts.bandOverride;
-  const result = evaluateBand(policy, facts, band, `${by} selected the band ${band} instead of ${decision.band}`);
+  const result = evaluateBand(policy, facts, band, { type: 'override', by, band, insteadOf: decision.band });
   const isRecent = skipsUntil === undefined || now < skipsUntil;
   const maySkip =
     canSkipApproval && isRecent && (workflow.approvals?.[facts.risk] ?? 1) === 1 && !facts.chosen?.isRequested;
   if (result.verdict === 'allow' && !maySkip) return decision;
-  return { ...decision, ...result, matched: 'override', overriddenBy: by };
+  return { ...conclude(decision, result.verdict, result.grounds), ...result, matched: 'override', overriddenBy: by };
 };
 
-function evaluateInLocation(policy: Policy, facts: PolicyFacts, by: SettingRef): PolicyDecision {
+function evaluateInLocation(policy: Policy, facts: PolicyFacts, by: SettingRef): PolicyRecord {
   const asGiven = evaluateConditions(policy, facts, by);
   const { chosen } = facts;
   if (chosen === undefined) return asGiven;
@@ -65,12 +66,12 @@ function evaluateInLocation(policy: Policy, facts: PolicyFacts, by: SettingRef):
   if (strictest === asGiven) return asGiven;
   return {
     ...strictest,
-    reason: `${strictest.reason} The band ${asGiven.band} does not apply, because ${chosen.reason}.`,
+    overruled: { band: asGiven.band, because: chosen.reason },
   };
 }
 
 /** A condition that names another action of the plan can make the decision stricter, but never more lenient. */
-const evaluateConditions = (policy: Policy, facts: PolicyFacts, by: SettingRef): PolicyDecision =>
+const evaluateConditions = (policy: Policy, facts: PolicyFacts, by: SettingRef): PolicyRecord =>
   (facts.otherActions ?? [])
     .map((action) => applyFirstMatch(policy, facts, by, [action]))
     .reduce(pickStricterDecision, applyFirstMatch(policy, facts, by));
@@ -80,7 +81,7 @@ function applyFirstMatch(
   facts: PolicyFacts,
   by: SettingRef,
   otherActions: string[] = [],
-): PolicyDecision {
+): PolicyRecord {
   let first: PolicyCondition | undefined;
   // Later conditions are evaluated too, so that adding a rule cannot hide one that fails.
   for (const condition of listConditions(policy)) {
@@ -88,28 +89,31 @@ function applyFirstMatch(
       if (matchesCondition(condition.when, facts, otherActions)) first ??= condition;
     } catch (error) {
       // Skipping the condition could select a more lenient band.
-      const why = `the rule "${condition.id}" failed: ${toMendgateError(error).message}`;
-      return { ...applyBand(policy, facts, by, condition), ...conclude('refuse', why) };
+      const grounds = { type: 'ruleFailed', rule: condition.id, error: toMendgateError(error).message } as const;
+      return conclude(applyBand(policy, facts, by, condition), 'refuse', grounds);
     }
   }
   return applyBand(policy, facts, by, first);
 }
 
-/** Returns a band's flags and its verdict on a plan. `selection` completes "because" and says why the band applies. */
-function evaluateBand(policy: Policy, facts: PolicyFacts, band: string, selection: string) {
+/** Returns a band's flags and its verdict on a plan. `selection` says why the band applies. */
+function evaluateBand(
+  policy: Policy,
+  facts: PolicyFacts,
+  band: string,
+  selection: PolicyGrounds,
+): Pick<PolicyRecord, 'band' | 'flags' | 'verdict' | 'grounds'> {
   const flags = (Object.hasOwn(policy.bands, band) ? policy.bands[band] : undefined) ?? strictestFlags;
   // A plan that lacks a value cannot be approved. The completed plan is evaluated again.
   const refusal = facts.inputs === 'missing' ? undefined : findRefusal(policy, flags, facts);
-  if (refusal !== undefined) return { band, flags, ...conclude('refuse', refusal) };
+  if (refusal !== undefined) return { band, flags, verdict: 'refuse', grounds: refusal };
   const need = findNeedForApproval(policy, facts);
   const verdict = need === undefined && isAutomatic(flags) ? 'allow' : 'needs_approval';
-  return { band, flags, ...conclude(verdict, need ?? selection) };
+  return { band, flags, verdict, grounds: need ?? selection };
 }
 
-function applyBand(policy: Policy, facts: PolicyFacts, by: SettingRef, condition?: PolicyCondition): PolicyDecision {
-  const selection = condition
-    ? `the plan matches the rule "${condition.id}"`
-    : 'that is the default for plans that match no rule';
+function applyBand(policy: Policy, facts: PolicyFacts, by: SettingRef, condition?: PolicyCondition): PolicyRecord {
+  const selection: PolicyGrounds = condition ? { type: 'rule', rule: condition.id } : { type: 'noMatch' };
   return {
     ...evaluateBand(policy, facts, condition?.band ?? policy.defaultBand, selection),
     matched: condition?.id ?? 'defaultBand',
@@ -120,27 +124,25 @@ function applyBand(policy: Policy, facts: PolicyFacts, by: SettingRef, condition
 const strictness = { refuse: 3, suggest: 2, needs_approval: 1, allow: 0 } as const;
 
 /** Returns the more restrictive decision, comparing verdicts and then flags. Returns `a` on a tie. */
-export function pickStricterDecision(a: PolicyDecision, b: PolicyDecision): PolicyDecision {
+export function pickStricterDecision(a: PolicyRecord, b: PolicyRecord): PolicyRecord {
   if (strictness[a.verdict] !== strictness[b.verdict]) return strictness[a.verdict] > strictness[b.verdict] ? a : b;
   return countRestrictions(b.flags) > countRestrictions(a.flags) ? b : a;
 }
 
-function findRefusal(policy: Policy, flags: BandFlags, facts: PolicyFacts): string | undefined {
-  if (!facts.dryRunPassed) return 'the dry run did not succeed';
+function findRefusal(policy: Policy, flags: BandFlags, facts: PolicyFacts): PolicyGrounds | undefined {
+  if (!facts.dryRunPassed) return { type: 'dryRunFailed' };
   const isExempt = (action: string) => mayBeIrreversible(policy, action);
   if (
     facts.hasRollback &&
     (!facts.irreversible || isExempt(facts.action) || facts.irreversibleActions?.every(isExempt))
   )
     return undefined;
-  if (flags.rollback_required) return 'the policy requires a rollback and the plan has none';
-  return policy.rollback_required_for.includes(facts.risk)
-    ? `a ${facts.risk}-risk plan requires a rollback and this one has none`
-    : undefined;
+  if (flags.rollback_required) return { type: 'noRollback' };
+  return policy.rollback_required_for.includes(facts.risk) ? { type: 'noRollback', risk: facts.risk } : undefined;
 }
 
 /** Finds a reason why a plan needs approval in any band. */
-export function findNeedForApproval(policy: Policy, facts: PolicyFacts): string | undefined {
+export function findNeedForApproval(policy: Policy, facts: PolicyFacts): PolicyGrounds | undefined {
   const always = findReason(planReasons, {
     irreversible: facts.irreversible,
     enteredValue: facts.inputs,
@@ -153,7 +155,7 @@ export function findNeedForApproval(policy: Policy, facts: PolicyFacts): string 
     warning: facts.warnings || facts.needsConfirmation || facts.hasUndeclaredCode,
   });
   if (always !== undefined) return always;
-  return policy.resolution_requires_approval ? 'the rules require it for every plan' : undefined;
+  return policy.resolution_requires_approval ? { type: 'everyPlan' } : undefined;
 }
 
 /** Fails closed if an unvalidated policy refers to an unknown band. */

@@ -11,6 +11,7 @@ import {
   type Plan,
   type Risk,
 } from '../../contracts/remediation/plan.ts';
+import type { PlainGrounds } from '../../contracts/remediation/policy-grounds.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { listOpenWarnings } from '../../contracts/remediation/safety.ts';
 import { hasRollback, isIrreversible, isSuggested } from '../../contracts/remediation/step.ts';
@@ -203,8 +204,7 @@ export const getProposalFacts = ({
 
 /** The facts that a caller selected. They can make a decision stricter, but never more lenient. */
 interface ChosenFacts {
-  /** Completes "because". */
-  reason: string;
+  reason: PlainGrounds;
   /** `replaced` if a user's value or a guess hides the severity that a monitor reported, which can have been any. */
   severity: 'chosen' | 'replaced';
   /** Whether the caller also selected the runbook or its parameters. */
@@ -218,32 +218,30 @@ function findChosenFacts(
   incident: Incident,
   { plan, hasSuppliedInputs }: Pick<Proposal, 'plan' | 'hasSuppliedInputs'>,
 ): ChosenFacts | undefined {
-  const correction = describeCorrection(incident);
+  const correction = findCorrection(incident);
   const severity = correction ? 'replaced' : 'chosen';
-  const alerts = describeChosenAlerts(incident);
+  const alerts = findChosenAlerts(incident);
   // Whoever writes an alert selects the runbook that matches it, and the parameters that come from it.
   if (plan.runbook !== undefined && (plan.runbook.requestedBy !== undefined || hasSuppliedInputs || alerts)) {
     const hasCommands = listAllSteps(plan).some(
       (step) => step.type === 'runbook.step' && step.connection !== undefined,
     );
-    const reason = 'the runbook or its parameters were requested';
+    const reason = 'requestedRunbook';
     return { reason, severity, isRequested: true, hasChosenTarget: hasCommands };
   }
   const reason = correction ?? alerts;
   return reason === undefined ? undefined : { reason, severity, isRequested: false, hasChosenTarget: false };
 }
 
-const guessed = 'the fields of an alert were guessed';
-
-function describeCorrection({ correction, splitFrom, splitInto, hasGuessedAlerts }: Incident): string | undefined {
-  if (hasGuessedAlerts) return guessed;
-  if (correction?.severity) return 'a user set the severity';
-  return splitFrom || splitInto ? 'a user split the incident, which can lower its severity' : undefined;
+function findCorrection({ correction, splitFrom, splitInto, hasGuessedAlerts }: Incident): PlainGrounds | undefined {
+  if (hasGuessedAlerts) return 'guessedAlert';
+  if (correction?.severity) return 'userSeverity';
+  return splitFrom || splitInto ? 'split' : undefined;
 }
 
-function describeChosenAlerts({ source, hasUserAlerts, hasGuessedAlerts }: Incident): string | undefined {
-  if (hasGuessedAlerts) return guessed;
-  if (source === 'probe') return 'a service manifest sets the severity';
-  if (source === 'manual') return 'a user set the severity, or their alert has no severity';
-  return hasUserAlerts ? 'a user added alerts to the incident' : undefined;
+function findChosenAlerts({ source, hasUserAlerts, hasGuessedAlerts }: Incident): PlainGrounds | undefined {
+  if (hasGuessedAlerts) return 'guessedAlert';
+  if (source === 'probe') return 'manifestSeverity';
+  if (source === 'manual') return 'manualAlert';
+  return hasUserAlerts ? 'addedAlerts' : undefined;
 }

@@ -47,5 +47,5 @@ export function findBlockingFreeze(policy: Policy, facts: PolicyFacts, now: Inst
 export const applyFreezes: Stage = (decision, { policy }, { facts, now, isRunning }) => {
   const freeze = findFreeze(policy, facts, now);
   if (freeze === undefined || isRunning || decision.verdict !== 'allow') return decision;
-  return { ...decision, ...conclude('needs_approval', describeHold({ type: 'freeze', freeze })) };
+  return conclude(decision, 'needs_approval', { type: 'freeze', name: freeze.name });
 };

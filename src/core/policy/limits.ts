@@ -1,5 +1,6 @@
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { Hold, Policy } from '../../contracts/remediation/policy.ts';
+import type { PolicyGrounds } from '../../contracts/remediation/policy-grounds.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
@@ -11,8 +12,8 @@ import { listByLocation } from './readings.ts';
 
 const hour = 3600;
 
-/** Describes the first limit on blast radius that a plan exceeds. */
-export function findExceededLimit({ limits = [] }: Policy, facts: PolicyFacts): string | undefined {
+/** Finds the first limit on blast radius that a plan exceeds. */
+export function findExceededLimit({ limits = [] }: Policy, facts: PolicyFacts): PolicyGrounds | undefined {
   const namespaces = listByLocation(facts).filter(({ namespace }) => namespace).length;
   for (const limit of limits) {
     const exceeded = [
@@ -20,8 +21,8 @@ export function findExceededLimit({ limits = [] }: Policy, facts: PolicyFacts): 
       { unit: 'replicas', count: facts.replicas ?? 0, max: limit.maxReplicas },
       { unit: 'namespaces', count: namespaces, max: limit.maxNamespaces },
     ].find(({ count, max }) => max !== undefined && count > max);
-    if (exceeded && appliesTo(limit, facts))
-      return `limit "${limit.name}" allows ${exceeded.max} ${exceeded.unit} and the plan affects ${exceeded.count}`;
+    if (exceeded?.max !== undefined && appliesTo(limit, facts))
+      return { type: 'limit', name: limit.name, ...exceeded, max: exceeded.max };
   }
   return undefined;
 }

@@ -1,5 +1,6 @@
 import { type Alert, Severity } from '../../contracts/alerts/alert.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { PolicyDoubt } from '../../contracts/remediation/policy-grounds.ts';
 import { truncateText } from '../../text/text.ts';
 import { findReason, incidentReasons } from '../../views/remediation/approval-reasons.ts';
 import { applyAutonomy } from './autonomy.ts';
@@ -12,21 +13,14 @@ export const applySafeguards: Stage = (decision, rules, input) => {
   if (circumstances === undefined) return decision;
   const { incident, alerts, hasFailedFix, lapse, unownedTarget } = circumstances;
   const { assumption } = incident.located ?? {};
-  const lapseNotice =
-    lapse === undefined
-      ? undefined
-      : `This plan ${input.facts.isSuggested ? 'replaces an earlier one' : 'needs a new approval'}, because ${lapse}.`;
-  const warning = [
-    assumption && `${assumption} Approve this plan only if that is right.`,
-    warnOfUnknownCluster(incident, alerts),
-    hasGuess(alerts) && guessWarning,
-    lapseNotice,
-  ]
-    .filter(Boolean)
-    .join(' ');
-  const warned = { ...decision, ...(warning && { warning }) };
+  const { isSuggested = false } = input.facts;
+  const doubts = [
+    ...listAlertDoubts(incident, alerts),
+    ...(lapse ? [{ type: 'lapsed', message: lapse, isSuggested } as const] : []),
+  ];
+  const warned = { ...decision, ...(doubts.length > 0 && { doubts }) };
   if (decision.verdict !== 'allow') return warned;
-  if (lapseNotice) return { ...warned, verdict: 'needs_approval', reason: lapseNotice };
+  if (lapse) return conclude(warned, 'needs_approval', { type: 'lapsed', message: lapse });
   // The severity selects the band, so one user could otherwise avoid the approval of others.
   const usesSeverity = decision.overriddenBy === undefined;
   const manual = alerts.filter(({ source }) => source === 'manual');
@@ -42,8 +36,8 @@ export const applySafeguards: Stage = (decision, rules, input) => {
     failedFix: hasFailedFix,
   });
   // A member of a project must not get around a tenant-wide approver by requesting a runbook that the policy allows.
-  const why = doubt ?? (unownedTarget && `no project owns ${unownedTarget}`);
-  return why ? { ...warned, ...conclude('needs_approval', why) } : warned;
+  const why = doubt ?? (unownedTarget && ({ type: 'unownedTarget', target: unownedTarget } as const));
+  return why ? conclude(warned, 'needs_approval', why) : warned;
 };
 
 function isAllowedAtEverySeverity(rules: ApprovalRules, input: DecisionInput): boolean {
@@ -55,20 +49,16 @@ function isAllowedAtEverySeverity(rules: ApprovalRules, input: DecisionInput): b
 }
 
 const hasGuess = (alerts: readonly Alert[]): boolean => alerts.some(({ guess }) => guess);
-const guessWarning =
-  'The fields of an alert were guessed from an unknown format. Check that the alert is about this target, and is not a recovery message.';
 
 const isClusterAssumed = (alerts: readonly Alert[]): boolean =>
   alerts.length > 0 && alerts.every((alert) => alert.isClusterAssumed);
 
-function warnOfUnknownCluster({ cluster }: Incident, alerts: readonly Alert[]): string | undefined {
-  const name = alerts.find(({ unknownCluster }) => unknownCluster)?.unknownCluster;
-  if (name === undefined)
-    return isClusterAssumed(alerts)
-      ? `No alert identifies a connected cluster, so cluster ${cluster} is assumed. Approve this plan only if the alert is about ${cluster}.`
-      : undefined;
-  const problem = `An alert names cluster "${truncateText(name, 100)}", which its webhook cannot use.`;
-  return cluster === undefined
-    ? `${problem} Policy and freezes for that cluster were not applied to this plan.`
-    : `${problem} This plan was made for cluster ${cluster} instead. Approve it only if the alert is about ${cluster}.`;
+function listAlertDoubts({ cluster, located }: Incident, alerts: readonly Alert[]): PolicyDoubt[] {
+  const named = alerts.find(({ unknownCluster }) => unknownCluster)?.unknownCluster;
+  const doubts: PolicyDoubt[] = [];
+  if (located?.assumption) doubts.push({ type: 'assumedResource', assumption: located.assumption });
+  if (named) doubts.push({ type: 'unknownCluster', named: truncateText(named, 100), cluster });
+  else if (isClusterAssumed(alerts)) doubts.push({ type: 'assumedCluster', cluster });
+  if (hasGuess(alerts)) doubts.push({ type: 'guessedAlert' });
+  return doubts;
 }

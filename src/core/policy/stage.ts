@@ -5,7 +5,8 @@ import type { Declarations } from '../../contracts/config/declarations.ts';
 import type { WorkflowSettings } from '../../contracts/config/settings.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { AutonomySettings } from '../../contracts/learning/settings.ts';
-import type { Policy, PolicyDecision, SettingRef } from '../../contracts/remediation/policy.ts';
+import type { Policy, PolicyRecord, SettingRef } from '../../contracts/remediation/policy.ts';
+import type { PolicyGrounds } from '../../contracts/remediation/policy-grounds.ts';
 import type { Settings } from '../platform/ports/configuration.ts';
 import type { PolicyFacts } from './facts.ts';
 
@@ -28,7 +29,7 @@ export async function loadRules(settings: Settings, tenant: string): Promise<App
   return { policy, by, autonomy, autonomyVersion: stamp.version, workflow, declarations };
 }
 
-/** Where a fix acts, and how it has done before. No setting affects this. Each text completes "because". */
+/** Where a fix acts, and how it has done before. No setting affects this. */
 export interface TrackRecord {
   cluster: string;
   failing: Resource;
@@ -38,11 +39,11 @@ export interface TrackRecord {
   canEarnAutonomy: boolean;
   /** In this cluster and namespace, or account and Region. */
   successes: number;
-  grant?: string | undefined;
+  grant?: PolicyGrounds | undefined;
   /** Why a user should decide, even if a rule approves the plan. */
-  doubt?: string | undefined;
+  doubt?: PolicyGrounds | undefined;
   /** Why autonomy does not cover the fix at present. */
-  setback?: string | undefined;
+  setback?: PolicyGrounds | undefined;
   /** A connection on which the runbook has not worked yet. */
   newConnection?: string | undefined;
 }
@@ -70,17 +71,11 @@ export interface DecisionInput {
 }
 
 /** One stage of a decision. It never receives a refusal. */
-export type Stage = (decision: PolicyDecision, rules: ApprovalRules, input: DecisionInput) => PolicyDecision;
+export type Stage = (decision: PolicyRecord, rules: ApprovalRules, input: DecisionInput) => PolicyRecord;
 
-const openings = {
-  allow: 'Auto-approved',
-  needs_approval: 'Approval is required',
-  suggest: 'A user runs the plan',
-  refuse: 'Refused',
-};
-
-/** Returns a verdict with its reason. `why` completes "because". */
-export const conclude = (verdict: PolicyDecision['verdict'], why: string) => ({
-  verdict,
-  reason: `${openings[verdict]} because ${why}.`,
-});
+/** Gives a decision another verdict, or other grounds for the same. */
+export const conclude = (
+  { overruled: _overruled, ...decision }: PolicyRecord,
+  verdict: PolicyRecord['verdict'],
+  grounds: PolicyGrounds,
+): PolicyRecord => ({ ...decision, verdict, grounds });

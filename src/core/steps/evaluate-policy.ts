@@ -1,6 +1,9 @@
+import { copyAsJson } from '../../contracts/common/json.ts';
+import type { AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { leaveToUser, type PlanStep } from '../../contracts/remediation/step.ts';
+import { describePolicy } from '../../views/remediation/approval-reasons.ts';
 import { buildAuthorization } from '../approvals/authorizations.ts';
 import { hasForgedBandOverride } from '../approvals/band-override.ts';
 import { checkConsistency } from '../approvals/check-consistency.ts';
@@ -73,10 +76,12 @@ async function evaluate(ports: StepPorts<typeof id>, input: RemediationInput): P
   );
   const mayRun = policy.verdict === 'allow' || policy.verdict === 'needs_approval';
   const inconsistency = mayRun ? await checkConsistency(ports, context.proposal.value) : undefined;
-  const decision = inconsistency === undefined ? policy : { ...policy, ...conclude('refuse', inconsistency) };
+  const decision =
+    inconsistency === undefined ? policy : conclude(policy, 'refuse', { type: 'inconsistent', message: inconsistency });
+  const described = describePolicy(decision);
   const refusals = [isForged ? forgedBand : undefined, inconsistency].filter((message) => message !== undefined);
   if (plan.runbook?.isDryRun) {
-    const reason = `the dry run ${dryRun?.ok ? 'passed' : 'failed'} and nothing was changed; policy: ${decision.reason}`;
+    const reason = `the dry run ${dryRun?.ok ? 'passed' : 'failed'} and nothing was changed; policy: ${described.reason}`;
     return {
       output: { branch: 'refuse', waitSeconds: 0 },
       writes: await buildRemediationUpdate(store, context, now, { outcome: 'withdrawn', reason }),
@@ -98,7 +103,7 @@ async function evaluate(ports: StepPorts<typeof id>, input: RemediationInput): P
   // After a refused edit, the previous plan is proposed again.
   const branch = edit && decision.verdict === 'refuse' ? 'ask_again' : decision.verdict;
   const next =
-    branch === 'refuse' ? { outcome: 'refused' as const, reason: decision.reason } : { reason: decision.reason };
+    branch === 'refuse' ? { outcome: 'refused' as const, reason: described.reason } : { reason: described.reason };
   const terms = {
     permits: { type: 'plan' as const },
     votes: [],
@@ -127,7 +132,13 @@ async function evaluate(ports: StepPorts<typeof id>, input: RemediationInput): P
       ...refusals.map((message) =>
         buildSystemEntry(id, now, 'authorization_refused', context.proposal.value.id, { message }),
       ),
-      buildSystemEntry(id, now, 'policy_evaluated', context.proposal.value.id, { ...decision }),
+      buildSystemEntry(
+        id,
+        now,
+        'policy_evaluated',
+        context.proposal.value.id,
+        copyAsJson(described) as AuditEntryDraft['detail'],
+      ),
     ],
   };
 }

@@ -121,7 +121,7 @@ export const revalidatePreconditions = defineStep({
 async function reevaluatePolicy(ports: StepPorts<typeof id>, context: RemediationContext) {
   const { policy: original } = context.proposal.value;
   const input = { facts: getProposalFacts(context), now: ports.clock.now() };
-  const current = await decideAgain(ports, context.proposal.value, input);
+  const { policy: current } = await decideAgain(ports, context.proposal.value, input);
   return original === undefined ? current : pickStricterDecision(original, current);
 }
 

@@ -21,6 +21,7 @@ import { hashJson } from '../../core/platform/store/hash.ts';
 import { evaluatePolicy } from '../../core/policy/evaluate.ts';
 import { buildPolicyFacts } from '../../core/policy/facts.ts';
 import { toSentence } from '../../text/text.ts';
+import { describePolicy, describeReason } from '../../views/remediation/approval-reasons.ts';
 import { describeInput } from '../../views/remediation/plan.ts';
 
 /** A plan whose steps the reader runs, because there is no server. `rank` is that of its finding. */
@@ -98,8 +99,8 @@ export async function buildOfflinePlans(options: {
     }
     const facts = buildPolicyFacts({ plan, isSimulated, severity: undefined, dryRun: assumedDryRun });
     const policy = evaluatePolicy(config.policy, facts, policyVersion);
-    const objections = policy.verdict === 'refuse' ? [toSentence(policy.reason)] : [];
-    plans.push({ rank, plan, ...place, policy, objections });
+    const objections = policy.verdict === 'refuse' ? [toSentence(describeReason(policy))] : [];
+    plans.push({ rank, plan, ...place, policy: describePolicy(policy), objections });
   }
   for (const finding of splitFindings(findings)) {
     const object = `${finding.object.kind} ${finding.object.name}`;

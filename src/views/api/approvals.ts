@@ -10,6 +10,7 @@ import {
 } from '../../contracts/remediation/remediation.ts';
 import { listUnacknowledged } from '../../contracts/user-steps/request.ts';
 import { awaitsDecision, describeSteps } from '../decision/steps.ts';
+import { describePolicy } from '../remediation/approval-reasons.ts';
 
 /** What else is known about a request. */
 interface RequestRecords {
@@ -62,7 +63,7 @@ export function toApprovalDetails(
     comments,
     votes: listVotes(request, decisions),
     dryRun: dryRun ?? null,
-    policy: policy ?? null,
+    policy: policy ? describePolicy(policy) : null,
   };
 }
 

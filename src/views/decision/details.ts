@@ -1,6 +1,7 @@
 import type { DryRunResult, Plan } from '../../contracts/remediation/plan.ts';
 import { isIrreversible, isRestartPlan } from '../../contracts/remediation/step.ts';
 import { formatUtcMinute } from '../common/time.ts';
+import { describeReason } from '../remediation/approval-reasons.ts';
 import { getPlanRisk } from '../remediation/description.ts';
 import { describeDryRun } from '../remediation/dry-run.ts';
 import { describeTarget } from './change.ts';
@@ -21,7 +22,7 @@ export function listDetails(context: PlanContext): Entry[] {
     ...toEntries('Risk', getPlanRisk(plan)),
     ...toEntries('Confidence', hasConfidence && `${Math.round(plan.confidence * 100)}%`),
     ...toEntries('Planned by', describeOrigin(plan)),
-    ...toEntries('Policy', policy?.reason),
+    ...toEntries('Policy', policy && describeReason(policy)),
     ...(dryRun ? listChecks(plan, dryRun) : []),
   ];
 }

@@ -3,6 +3,7 @@ import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { SafetyWarning } from '../../contracts/remediation/safety.ts';
 import { hasRollback, isIrreversible, isSuggested, type PlanStep } from '../../contracts/remediation/step.ts';
 import { toSentence } from '../../text/text.ts';
+import { describePolicy } from '../remediation/approval-reasons.ts';
 import { hasVerification } from '../remediation/description.ts';
 import { safetyLevelLabels, summarizeSafety } from '../remediation/safety.ts';
 import { describeLasting } from './lasting.ts';
@@ -82,7 +83,7 @@ function listObjections({ plan: { opinion, reverses, weakLink }, policy, dryRun,
     ...toEntries('The LLM objects', opinion?.verdict === 'opposed' && opinion.reason, warning),
     ...toEntries('Weak evidence', weakLink === 'symptom' && 'No error names the change that this undoes.', info),
     ...toEntries('Not restored', reverses?.omitted?.map(toSentence).join(' '), warning),
-    ...toEntries('Before you approve', policy?.warning, warning),
+    ...toEntries('Before you approve', policy && describePolicy(policy).warning, warning),
     ...toEntries('The dry run warns', dryRun?.warnings.join('; '), warning),
   ];
 }

@@ -1,5 +1,6 @@
 import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
 import type { Instant } from '../../contracts/common/time.ts';
+import type { PolicyRecord } from '../../contracts/remediation/policy.ts';
 import { formatUtcMinute } from '../common/time.ts';
 import type { StepContext } from './steps.ts';
 
@@ -9,8 +10,9 @@ import type { StepContext } from './steps.ts';
  */
 export type PlanContext = Pick<ApprovalDetails, 'plan'> &
   Pick<StepContext, 'status' | 'operations' | 'isOffline'> & {
-    [Key in Exclude<keyof ApprovalDetails, 'plan' | 'status'>]?: ApprovalDetails[Key] | undefined;
+    [Key in Exclude<keyof ApprovalDetails, 'plan' | 'status' | 'policy'>]?: ApprovalDetails[Key] | undefined;
   } & {
+    policy?: PolicyRecord | null | undefined;
     /** Set if the screen has less room for the diff than a message has. */
     maxDiffLines?: number | undefined;
   };

@@ -48,7 +48,7 @@ const context: PlanContext = {
   kind: 'plan_approval',
   comments: { count: 1, latest: [{ by: 'bob', at: addSeconds(at, 60), text: 'Do not approve' }] },
   votes: [{ by: 'ada', at, verdict: 'approved', reason: 'Looks right' }],
-  policy: { reason: 'A rule asks.' } as PlanContext['policy'],
+  policy: { grounds: { type: 'recorded', text: 'A rule asks.' } } as PlanContext['policy'],
 };
 
 const header = { title: 'cache hangs', location: '', now: { text: 'It is down.' }, why: [], evidence: [] };

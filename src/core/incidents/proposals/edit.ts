@@ -4,6 +4,7 @@ import { hasSimulationFlag } from '../../../contracts/deployment/simulation.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { Plan, PlanRunbook, SourcedCall } from '../../../contracts/remediation/plan.ts';
 import type { PlanEdit, Proposal } from '../../../contracts/remediation/remediation.ts';
+import { describeReason } from '../../../views/remediation/approval-reasons.ts';
 import { buildPlan, createEmptyAnalysis } from '../../planning/build-plan.ts';
 import { checkPlan } from '../../planning/check-plan.ts';
 import { sourceReliability } from '../../planning/confidence.ts';
@@ -45,7 +46,7 @@ export async function draftRevision(
   const key = keys.proposal(tenant, incident, applied.proposal);
   const original = await requireItem(ports.store, schemas.proposal, key, `proposal ${applied.proposal}`);
   const failure = dryRun && [dryRun.forward, dryRun.rollback].find(({ ok }) => !ok);
-  return toNextProposal(original.value, revision, failure?.message ?? policy.reason);
+  return toNextProposal(original.value, revision, failure?.message ?? describeReason(policy));
 }
 
 async function draftEdit(ports: RunbookPorts, revision: Revision, edit: PlanEdit): Promise<Proposal> {

@@ -12,6 +12,7 @@ import { MendgateError } from '../../../contracts/common/errors.ts';
 import { type Instant, toInstant, toMillis } from '../../../contracts/common/time.ts';
 import { simulatedClusterId } from '../../../contracts/deployment/simulation.ts';
 import { Risk } from '../../../contracts/remediation/plan.ts';
+import { describePolicy } from '../../../views/remediation/approval-reasons.ts';
 import { findAction } from '../../actions/registry.ts';
 import { redactAlert } from '../../alerts/parse-delivery.ts';
 import { triageAlerts } from '../../alerts/triage/triage.ts';
@@ -40,7 +41,8 @@ function applyDraft(saved: ApprovalRules, { policy, autonomy }: RulesDraft): App
   return { ...saved, policy: policy ?? saved.policy, autonomy: autonomy ?? saved.autonomy };
 }
 
-function toOutcome({ policy: { band, matched, verdict, reason }, freeze }: Decision): PolicyOutcome {
+function toOutcome({ policy, freeze }: Decision): PolicyOutcome {
+  const { band, matched, verdict, reason } = describePolicy(policy);
   if (freeze === undefined || verdict === 'refuse') return { band, matched, verdict, reason };
   return {
     band,

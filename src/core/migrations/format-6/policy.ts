@@ -1,4 +1,4 @@
-// A policy can say which actions are never exempt from its rollback requirements.
+// A policy can say which actions are never exempt from its rollback requirements, and its decisions are stored as facts.
 
 import { isEarlierDefaultList } from '../../../shared/remediation/irreversible-actions.ts';
 import { convertBody, type Migration } from '../migration.ts';
@@ -16,4 +16,20 @@ function keepRemovedActions(setting: Setting): object {
   return { ...setting, document };
 }
 
-export const migratePolicy: Migration = { SETTING: convertBody(keepRemovedActions) };
+interface Proposal {
+  policy?: { reason: string; warning?: string; objections?: string[] };
+}
+
+/** Whether a freeze holds a plan is now read from the policy, so the sentence that announced one is dropped. */
+function recordSentences(proposal: Proposal): object {
+  if (proposal.policy === undefined) return proposal;
+  const { reason, warning = '', objections: _objections, ...decision } = proposal.policy;
+  const [text] = warning.split(/ ?This plan cannot start while /);
+  const doubts = text ? { doubts: [{ type: 'recorded', text }] } : {};
+  return { ...proposal, policy: { ...decision, grounds: { type: 'recorded', text: reason }, ...doubts } };
+}
+
+export const migratePolicy: Migration = {
+  SETTING: convertBody(keepRemovedActions),
+  PROPOSAL: convertBody(recordSentences),
+};

@@ -1,4 +1,5 @@
 // @module-tag slow
+
 import { describe, expect, test } from 'vitest';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import type { Episode } from '../../../../src/contracts/learning/episode.ts';
@@ -11,6 +12,7 @@ import { buildEpisodeWrites, loadStrategies } from '../../../../src/core/learnin
 import { decideAgain } from '../../../../src/core/learning/track-record.ts';
 import { deleteItem, schemas, updateItem } from '../../../../src/core/platform/store/schemas.ts';
 import { buildPolicyFacts } from '../../../../src/core/policy/facts.ts';
+import { describeReason } from '../../../../src/views/remediation/approval-reasons.ts';
 import { letAutonomyWaive } from '../../../support/builders/policy.ts';
 import { startApi, startRunbookServer } from '../../../support/server/executions.ts';
 import { tenant } from '../../../support/server/test-server.ts';
@@ -58,7 +60,8 @@ async function openHistory(server: Server) {
     return episode;
   }
   const facts = buildPolicyFacts({ plan, dryRun, severity: 'high' });
-  const explain = async () => (await decideAgain(server.ports, proposal, { facts, now: createdAt })).reason;
+  const explain = async () =>
+    describeReason((await decideAgain(server.ports, proposal, { facts, now: createdAt })).policy);
   return { problem, now: createdAt, record, explain };
 }
 

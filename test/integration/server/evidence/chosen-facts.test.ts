@@ -112,7 +112,8 @@ describe('a built-in fix', () => {
     if (way === 'correction') await server.correct((await server.reach('waiting')).id, { severity: 'critical' });
     else await server.send('POST', '/api/v1/incidents', { as: 'bob', body: alert });
     await server.pass(600);
-    expect(await getDecision(server)).toMatchObject({ warning: expect.stringContaining('freeze "Sale"') });
+    await getDecision(server);
+    expect(await server.get('approvals')).toMatchObject({ items: [{ hold: { freeze: { name: 'Sale' } } }] });
   });
 
   test('keeps its band if a user lowers the severity', async () => {

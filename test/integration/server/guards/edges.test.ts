@@ -107,7 +107,7 @@ test('an approved plan does not run on evidence that could not be read', async (
   const { branch } = checkPreconditions({
     plan,
     results: [{ is: 'unknown', message: 'the pods could not be listed' }],
-    policy: { verdict: 'needs_approval', reason: '' },
+    policy: { verdict: 'needs_approval', grounds: { type: 'noMatch' } },
     approved: computePlanHash(plan, undefined),
     stopped: false,
   });
@@ -142,7 +142,7 @@ test('assistant mode for the failing resource, the target or the object of any s
   const overridden = { ...facts, bandOverride: { band: 'PROPOSE', by: 'ada', canSkipApproval: true } };
   const onPinned = { ...proposal, plan: { ...plan, target: pinned } };
   expect(await decideAgain(server.ports, onPinned, { facts: overridden, now: server.now() })).toMatchObject({
-    verdict: 'suggest',
+    policy: { verdict: 'suggest' },
   });
 });
 

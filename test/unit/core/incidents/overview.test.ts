@@ -43,7 +43,15 @@ function summarize({ incident, remediation, proposal, request, operation, facts 
     proposals: [{ id: 'p', createdAt: at, plan, ...proposal }],
     approvalRequests: request ? [{ ...approval, approvals: ['ada'], ...request }] : [],
     operations: operation ? [{ proposal: 'p', step: 0, direction: 'forward', output: {}, ...operation }] : [],
-    ...{ alerts: [], evidence: [], decisions: [], related: [], verifications: new Map(), canQuote: true },
+    ...{
+      alerts: [],
+      evidence: [],
+      decisions: [],
+      related: [],
+      verifications: new Map(),
+      delays: new Map(),
+      canQuote: true,
+    },
     ...facts,
   } as unknown as OverviewFacts);
 }

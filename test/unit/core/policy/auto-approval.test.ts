@@ -1,7 +1,9 @@
 // Every way in which a plan runs without approval, and everything that stops it, on top of the shipped settings.
+
 import { expect, test } from 'vitest';
 import type { Alert } from '../../../../src/contracts/alerts/alert.ts';
 import type { PolicyCondition } from '../../../../src/contracts/remediation/policy.ts';
+import { describePolicy } from '../../../../src/views/remediation/approval-reasons.ts';
 import { action, cart, decideOn, explain, type Situation } from './situations.ts';
 
 const ask = (when: string, mayBeWaived = false): PolicyCondition => ({
@@ -14,7 +16,9 @@ const inProd = "target.namespace == 'prod'";
 const safe = (name = action): Situation => ({ first: { id: 'safe', band: 'AUTO', when: `plan.action == '${name}'` } });
 const onlyCart: Situation = { first: { id: 'cart', band: 'AUTO', when: "target.name == 'cart'" } };
 const known: Situation = { autonomy: { mode: 'autonomous' }, record: { successes: 1 } };
-const granted: Situation = { record: { grant: 'ada granted it' } };
+const granted: Situation = {
+  record: { grant: { type: 'granted', by: 'ada', strategy: action, scope: { level: 'cause' } } },
+};
 const autonomousCart: Situation = {
   autonomy: { overrides: [{ name: 'cart', mode: 'autonomous' }] },
   record: { successes: 1 },
@@ -23,7 +27,7 @@ const waivers = [known, granted];
 const automaticRule: Situation = { first: { id: 'all', band: 'AUTO', when: 'true' } };
 const unmatched: Situation = { facts: { workloads: 2 } };
 const withAlerts = (...alerts: object[]): Situation => ({ circumstances: { alerts: alerts as Alert[] } });
-const chosen = { reason: 'a user chose it', severity: 'chosen', isRequested: false, hasChosenTarget: false } as const;
+const chosen = { reason: 'userSeverity', severity: 'chosen', isRequested: false, hasChosenTarget: false } as const;
 const override = (canSkipApproval = true, band = 'AUTO'): Situation => ({
   facts: { bandOverride: { band, by: 'ada', canSkipApproval } },
 });
@@ -108,7 +112,7 @@ test.for<[string, Situation, RegExp]>([
     },
     asksMine,
   ],
-  ['its values are remembered', { record: { doubt: 'of a doubt' } }, /of a doubt/],
+  ['its values are remembered', { record: { doubt: { type: 'remembered' } } }, /an earlier incident/],
   [
     'it also changes a resource in Assistant mode',
     { autonomy: { overrides: [{ name: 'db', mode: 'assistant' }] }, record: { changed: [{ ...cart, name: 'db' }] } },
@@ -119,7 +123,7 @@ test.for<[string, Situation, RegExp]>([
 });
 
 test.for<[string, Situation, RegExp]>([
-  ['has had a setback', { record: { setback: 'of a setback' } }, /of a setback/],
+  ['has had a setback', { record: { setback: { type: 'suspended' } } }, /has just failed/],
   ['a caller requested', { facts: { chosen: { ...chosen, isRequested: true } } }, /^Approval.*a user chose it/],
   ['cannot earn it', { record: { canEarnAutonomy: false } }, /^Approval is required/],
   ['changes two namespaces', { facts: { otherLocations: [{ namespace: 'pay' }] } }, /another namespace/],
@@ -196,7 +200,7 @@ test('an automatic approval needs no vote, and notifies the approvers', () => {
   };
   for (const way of waivers) expect(decideOn(way)).toMatchObject({ requiredApprovals: 0, policy: { flags } });
   expect(decideOn(known, { record: { successes: 0 } }).policy).toMatchObject({
-    reason: expect.stringContaining('the failure is novel'),
+    grounds: { type: 'novel' },
     flags: { can_auto_apply: false },
   });
 });
@@ -235,7 +239,7 @@ test.for<[Situation, RegExp]>([
   [withAlerts({}, { unknownCluster: 'eu' }), /"eu".*were not applied/],
   [{ alert: { unknownCluster: 'eu' }, incident: { cluster: 'main' } }, /"eu".*made for cluster main/],
 ])('the warning for the approver with %j', ([situation, expected]) => {
-  expect(decideOn(situation).policy.warning ?? 'none').toMatch(expected);
+  expect(describePolicy(decideOn(situation).policy).warning ?? 'none').toMatch(expected);
 });
 
 test.for<[string, Situation, RegExp]>([

@@ -1,4 +1,5 @@
 // The properties of whole decisions, over generated settings, plans and histories.
+
 import { beforeAll, expect, test } from 'vitest';
 import type { Plan } from '../../../../src/contracts/remediation/plan.ts';
 import { isAutomatic, type PolicyCondition } from '../../../../src/contracts/remediation/policy.ts';
@@ -12,6 +13,7 @@ import { decide } from '../../../../src/core/policy/decide.ts';
 import { evaluatePolicy } from '../../../../src/core/policy/evaluate.ts';
 import { buildPolicyFacts } from '../../../../src/core/policy/facts.ts';
 import { type ApprovalRules, type DecisionInput, loadRules } from '../../../../src/core/policy/stage.ts';
+import { describeReason } from '../../../../src/views/remediation/approval-reasons.ts';
 import { createModelStore } from '../../../support/port-contracts/store/model.ts';
 import { createSeededRandom } from '../../../support/random.ts';
 import { conditions, defaults, drawSimplePlan, storeCase } from './generated-cases.ts';
@@ -75,7 +77,7 @@ function addAskingRule({ seed, rules, input }: Case): Case[] {
 }
 
 test('the cases include every way in which a plan is approved automatically', () => {
-  const reasons = cases.filter(runsUnattended).map(({ rules, input }) => decide(rules, input).policy.reason);
+  const reasons = cases.filter(runsUnattended).map(({ rules, input }) => describeReason(decide(rules, input).policy));
   for (const way of ['matches the rule', 'the default', 'granted autonomy', 'mode is autonomous'])
     expect(reasons).toContainEqual(expect.stringContaining(way));
 });
@@ -93,7 +95,9 @@ test('adding a rule that asks never makes a decision more lenient', () => {
   const getStrictness = ({ rules, input }: Case) =>
     ['allow', 'needs_approval', 'refuse'].indexOf(decide(rules, input).policy.verdict);
   const loosened = cases.filter((item) => Math.min(...addAskingRule(item).map(getStrictness)) < getStrictness(item));
-  expect(loosened.map(({ seed, rules, input }) => `${seed}: ${decide(rules, input).policy.reason}`)).toEqual([]);
+  expect(loosened.map(({ seed, rules, input }) => `${seed}: ${describeReason(decide(rules, input).policy)}`)).toEqual(
+    [],
+  );
 });
 
 /** Lists the conditions that make a plan ask, although an earlier rule approves every plan. */

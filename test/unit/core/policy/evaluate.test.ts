@@ -7,6 +7,7 @@ import { appliesTo } from '../../../../src/core/policy/conditions.ts';
 import { applyBandOverride, evaluatePolicy, pickStricterDecision } from '../../../../src/core/policy/evaluate.ts';
 import type { PolicyFacts } from '../../../../src/core/policy/facts.ts';
 import type { ApprovalRules, DecisionInput } from '../../../../src/core/policy/stage.ts';
+import { describeReason } from '../../../../src/views/remediation/approval-reasons.ts';
 
 const by = { document: 'policy', version: 7, sha256: 'ab' };
 const flags = (overrides: Partial<BandFlags> = {}): BandFlags => ({
@@ -88,9 +89,11 @@ describe('evaluatePolicy', () => {
 
   test('records the band, condition and policy version', () => {
     const decision = evaluatePolicy(policy, facts, by);
-    expect(decision.reason).toBe('Auto-approved because the plan matches the rule "demo".');
+    expect(describeReason(decision)).toBe('Auto-approved because the plan matches the rule "demo".');
     expect(decision.by).toEqual(by);
-    expect(evaluatePolicy(policy, { ...facts, dryRunPassed: false }, by).reason).toContain('dry run did not succeed');
+    expect(describeReason(evaluatePolicy(policy, { ...facts, dryRunPassed: false }, by))).toContain(
+      'dry run did not succeed',
+    );
   });
 
   test('uses the strictest flags for an unknown band', () => {
@@ -217,7 +220,7 @@ describe('policy validation reports the field for', () => {
 
 describe('a band override', () => {
   function override({ band = 'AUTO', canSkipApproval = true, requiredApprovals = 1, isRequested = false }) {
-    const chosen = { reason: 'a caller started it', severity: 'chosen', isRequested, hasChosenTarget: false } as const;
+    const chosen = { reason: 'requestedRunbook', severity: 'chosen', isRequested, hasChosenTarget: false } as const;
     const rules = { policy, workflow: { approvals: { medium: requiredApprovals } } } as ApprovalRules;
     const input = { facts: { ...facts, chosen, bandOverride: { band, by: 'ada', canSkipApproval } } } as DecisionInput;
     return applyBandOverride(evaluatePolicy(policy, { ...facts, isSimulated: false }, by), rules, input);

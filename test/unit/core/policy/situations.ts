@@ -6,6 +6,7 @@ import type { Policy, PolicyCondition } from '../../../../src/contracts/remediat
 import { decide } from '../../../../src/core/policy/decide.ts';
 import type { PolicyFacts } from '../../../../src/core/policy/facts.ts';
 import type { ApprovalRules, DecisionInput, TrackRecord } from '../../../../src/core/policy/stage.ts';
+import { describeReason } from '../../../../src/views/remediation/approval-reasons.ts';
 
 const defaults = readLayerConfig(`${import.meta.dirname}/../../../../layers/default-config`);
 export const action = 'workload.set-resources';
@@ -73,4 +74,4 @@ export function buildCase(...parts: Situation[]): [ApprovalRules, DecisionInput]
 export const decideOn = (...parts: Situation[]) => decide(...buildCase(...parts));
 
 /** Returns the reason of the decision. */
-export const explain = (...parts: Situation[]): string => decideOn(...parts).policy.reason;
+export const explain = (...parts: Situation[]): string => describeReason(decideOn(...parts).policy);
