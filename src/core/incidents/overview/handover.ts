@@ -112,7 +112,7 @@ export function describeHandover(facts: OverviewFacts) {
   const looksResolved = incident.alerts > 0 && !hasFiringAlerts(incident);
   const [useless] = listUselessFixes(facts);
   if (useless) commands.unshift(formatCommand('mendgate incidents undo', incident.id, useless.id));
-  const rejected = listRequestableCalls(facts).find(({ call, record }) =>
+  const rejected = (facts.rejections ? listRequestableCalls(facts) : []).find(({ call, record }) =>
     isRejected(call, record.analysis.object, facts),
   );
   if (rejected) commands.unshift(formatCommand('mendgate incidents plan', incident.id, rejected.id));

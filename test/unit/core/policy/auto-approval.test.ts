@@ -124,7 +124,7 @@ test.for<[string, Situation, RegExp]>([
 
 test.for<[string, Situation, RegExp]>([
   ['has had a setback', { record: { setback: { type: 'suspended' } } }, /has just failed/],
-  ['a caller requested', { facts: { chosen: { ...chosen, isRequested: true } } }, /^Approval.*a user chose it/],
+  ['a caller requested', { facts: { chosen: { ...chosen, isRequested: true } } }, /^Approval.*a user set the severity/],
   ['cannot earn it', { record: { canEarnAutonomy: false } }, /^Approval is required/],
   ['changes two namespaces', { facts: { otherLocations: [{ namespace: 'pay' }] } }, /another namespace/],
   ['is for a failure elsewhere', { record: { failing: { ...cart, namespace: 'pay' } } }, /another namespace/],
@@ -243,7 +243,11 @@ test.for<[Situation, RegExp]>([
 });
 
 test.for<[string, Situation, RegExp]>([
-  ["incident.severity != 'critical'", { facts: { chosen } }, /^Approval.*AUTO does not apply, because a user chose it/],
+  [
+    "incident.severity != 'critical'",
+    { facts: { chosen } },
+    /^Approval.*AUTO does not apply, because a user set the severity/,
+  ],
   ['!has(incident.severity) || plan.workloads == 1', { facts: { chosen } }, /^Approval/],
   [inProd, { facts: { chosen } }, /^Auto-approved.*"mine"\.$/],
   ["target.namespace != 'pay'", { facts: { chosen: { ...chosen, hasChosenTarget: true } } }, /^Approval/],

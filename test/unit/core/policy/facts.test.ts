@@ -117,11 +117,11 @@ test.for<[string, Changes, object]>([
 ])('the facts of a plan that %s', ([, given, expected]) => expect(getFacts(given)).toMatchObject(expected));
 
 test.each([
-  [{ source: 'manual' }, 'chosen', 'no severity'],
+  [{ source: 'manual' }, 'chosen', 'manualAlert'],
   [{ source: 'probe' }, 'chosen', 'manifest'],
-  [{ hasUserAlerts: true }, 'chosen', 'added alerts'],
+  [{ hasUserAlerts: true }, 'chosen', 'addedAlerts'],
   [{ hasGuessedAlerts: true }, 'replaced', 'guessed'],
-  [{ correction: { severity: 'low' } }, 'replaced', 'set the severity'],
+  [{ correction: { severity: 'low' } }, 'replaced', 'userSeverity'],
   [{ splitFrom: 'other' }, 'replaced', 'split'],
   [{ splitInto: 'other' }, 'replaced', 'split'],
 ])('the severity of an incident with %j is %s', (incident, severity, why) => {

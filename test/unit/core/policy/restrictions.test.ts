@@ -64,7 +64,7 @@ test('an hourly limit counts each plan once, for an hour, and a freeze stops eve
     return 'started';
   }
   for (const id of ['a', 'b', 'b']) expect(await start(id, 0)).toBe('started');
-  expect(await start('c', 3599)).toMatch(/"rate".*until 2027-01-04T13:00/);
+  expect(await start('c', 3599)).toMatch(/"rate".*until 2027-01-04 13:00/);
   expect(await start('c', 3600)).toBe('started');
   expect(await start('d', 86_400)).toMatch(/^freeze/);
 });
