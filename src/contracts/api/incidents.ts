@@ -141,9 +141,10 @@ nameSchema({ IncidentDetails }, 'An incident with all related records.');
 /** The records that the overview is derived from. */
 export type IncidentRecords = Omit<
   IncidentDetails,
-  'incident' | 'overview' | 'controls' | 'alerts' | 'verifications'
+  'incident' | 'overview' | 'controls' | 'alerts' | 'proposals' | 'verifications'
 > & {
   incident: Incident;
+  proposals: Proposal[];
   alerts: AlertRecord[];
 };
 

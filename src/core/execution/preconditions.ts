@@ -19,7 +19,7 @@ export function checkPreconditions(options: {
   cluster?: string | undefined;
   /** The result of checking each precondition against fresh evidence. */
   results: readonly RevalidationResult[];
-  policy: Pick<PolicyRecord, 'verdict' | 'reason'>;
+  policy: Pick<PolicyRecord, 'verdict' | 'grounds' | 'overruled'>;
   /** What the safety check now has against the plan. */
   objection?: string | undefined;
   approved: string | undefined;

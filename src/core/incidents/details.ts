@@ -78,6 +78,7 @@ export async function loadIncidentDetails(
     ...(reasoning && { reasoning }),
     ...(summary && { summary }),
     alerts: records.alerts.map((alert) => ({ ...alert, count: counts.get(alert.fingerprint) ?? 1 })),
+    proposals: records.proposals.map((item) => ({ ...item, policy: item.policy && describePolicy(item.policy) })),
     approvalRequests: records.approvalRequests.map((request) =>
       awaitsDecision(request) ? { ...request, earlierAttempts: listEarlierAttempts(facts, request.proposal) } : request,
     ),
@@ -158,7 +159,6 @@ async function loadRecords(
     proposals: values(proposals).map((proposal) => ({
       ...proposal,
       plan: presentPlan(proposal.plan),
-      policy: proposal.policy && describePolicy(proposal.policy),
       editQuestion: undefined,
     })),
     approvalRequests: requests,

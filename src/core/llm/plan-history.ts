@@ -1,4 +1,5 @@
 // Tells a model what became of the plans of an incident, whichever task it is asked for.
+
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import { compareByTime } from '../../contracts/common/time.ts';
 import type { Episode } from '../../contracts/learning/episode.ts';
@@ -9,6 +10,7 @@ import { shortenAround } from '../../text/excerpt.ts';
 import { addPeriod, truncateText } from '../../text/text.ts';
 import { formatResource } from '../../views/common/resource.ts';
 import { getPlanLabel, stepLabels } from '../../views/incidents/lifecycle.ts';
+import { describeReason } from '../../views/remediation/approval-reasons.ts';
 import { maskText } from '../platform/common/masking.ts';
 
 /** The records that say what became of an incident's plans. */
@@ -130,7 +132,7 @@ function describeWait(proposal: Proposal, history: PlanHistory, sendLogs: boolea
   if (request?.replacedBy) return explain('It did not run. An approver edited it', request.replacedBy.notes);
   if (request?.selectedAlternative) return 'It did not run. An approver chose the next plan in its place.';
   if (request === undefined && failure) return explain('It did not run. The dry run refused it', failure.message);
-  if (policy?.verdict === 'refuse') return explain('It did not run. The policy refused it', policy.reason);
+  if (policy?.verdict === 'refuse') return explain('It did not run. The policy refused it', describeReason(policy));
   if (remediation === undefined || remediation.status === 'ended')
     return explain('It was withdrawn before it ran', sendLogs && (lapse ?? remediation?.reason));
   if (request?.status === 'done') return 'A user says that they ran it. Mendgate has not checked that yet.';

@@ -115,7 +115,11 @@ const openings = {
 };
 
 /** Says why the policy has decided as it has. */
-export function describeReason({ verdict, grounds, overruled }: PolicyRecord): string {
+export function describeReason({
+  verdict,
+  grounds,
+  overruled,
+}: Pick<PolicyRecord, 'verdict' | 'grounds' | 'overruled'>): string {
   if (grounds.type === 'recorded') return grounds.text;
   if (grounds.type === 'lapsed') return describeDoubt({ ...grounds, isSuggested: false });
   const note = overruled ? ` The band ${overruled.band} does not apply, because ${clauses[overruled.because]}.` : '';

@@ -20,6 +20,7 @@ import { describeStopRequest } from '../../../views/incidents/control.ts';
 import { getFixNote, isReportedFix } from '../../../views/incidents/fix-report.ts';
 import { getPlanLabel, stepLabels, verdictLabels } from '../../../views/incidents/lifecycle.ts';
 import { shortenIncidentId } from '../../../views/incidents/overview.ts';
+import { describeReason } from '../../../views/remediation/approval-reasons.ts';
 import { hasSucceeded, mayHaveChanged } from '../../execution/operations.ts';
 import { describeRemainingChanges } from '../../execution/run-steps.ts';
 import { describeRollbackResult } from '../../execution/verification/rollback.ts';
@@ -193,7 +194,8 @@ function describeNotRun(attempt: Attempt): Sentences {
   // The incident says why it was closed or investigated again.
   if (proposal.status === 'withdrawn' && remediation.outcome === 'withdrawn') return [];
   // Unlike the reason of a remediation, these two never quote evidence.
-  const ruling = proposal.policy?.verdict === 'refuse' ? proposal.policy.reason : getPlanLabel(remediation).meaning;
+  const ruling =
+    proposal.policy?.verdict === 'refuse' ? describeReason(proposal.policy) : getPlanLabel(remediation).meaning;
   return [`${name} did not run.`, describeStop(attempt) ?? quote(attempt, remediation.reason) ?? toSentence(ruling)];
 }
 
