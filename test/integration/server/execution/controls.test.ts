@@ -223,7 +223,7 @@ describe('an undo', () => {
     const { code } = await server.pending();
     expect(await server.findUndo()).toMatchObject({
       plan: { rootCause: expect.stringMatching(/^bob asked to undo .*"too costly"/) },
-      policy: { reason: expect.stringContaining('undoes an earlier fix') },
+      policy: { grounds: { type: 'undo' } },
     });
     await server.resolve(cart);
     await server.pass(120);

@@ -1,7 +1,7 @@
 // @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
-import type { Policy, PolicyDecision } from '../../../../src/contracts/remediation/policy.ts';
+import type { Policy, PolicyRecord } from '../../../../src/contracts/remediation/policy.ts';
 import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { keys } from '../../../../src/core/platform/store/keys.ts';
@@ -62,7 +62,7 @@ const withAutoApproval = (policy: Policy): Policy => ({
 /** Rewrites the proposal as auto-approved, with no approval request. */
 async function markAutoApproved(fixture: ApprovalFixture): Promise<void> {
   const { value } = await fixture.proposal();
-  await fixture.updateProposal({ policy: { ...(value.policy as PolicyDecision), verdict: 'allow' } });
+  await fixture.updateProposal({ policy: { ...(value.policy as PolicyRecord), verdict: 'allow' } });
   await fixture.ports.store.write([deleteItem(await fixture.storedRequest())]);
 }
 
