@@ -1,7 +1,7 @@
 import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
 import SpaceBetween from '@cloudscape-design/components/space-between';
-import { type ReactNode } from 'react';
+import type { ReactNode } from 'react';
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import { useRowCommand } from '../api/bulk-commands.ts';
 import { useNotifications } from '../app/notifications.tsx';

@@ -15,7 +15,7 @@ import { getReviewedFields } from '../../src/shared/remediation/request.ts';
 import { api } from '../api/client.ts';
 import { useIncident } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
-import { type FormValues } from '../components/form-dialog.tsx';
+import type { FormValues } from '../components/form-dialog.tsx';
 import { ErrorAlert } from '../components/section.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 import { FormProblem } from '../forms/form-problem.tsx';

@@ -4,7 +4,7 @@ import FormField from '@cloudscape-design/components/form-field';
 import Input from '@cloudscape-design/components/input';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { useQueryClient } from '@tanstack/react-query';
-import { type ReactNode } from 'react';
+import type { ReactNode } from 'react';
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import { describeInput } from '../../src/views/remediation/plan.ts';
 import { api } from '../api/client.ts';

@@ -4,7 +4,7 @@ import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import type { EditIssue, EditRequest } from '../../src/contracts/api/reviews.ts';
 import { api } from '../api/client.ts';
 import { useNotifications } from '../app/notifications.tsx';
-import { type FormValues } from '../components/form-dialog.tsx';
+import type { FormValues } from '../components/form-dialog.tsx';
 import { useForm } from '../forms/use-form.ts';
 import { findOpenRequest } from '../view-models/request-updates.ts';
 import { parseParamEdit, type ReviewValues, toParamValues } from '../view-models/review.ts';

@@ -1,6 +1,6 @@
 import Button from '@cloudscape-design/components/button';
 import FormField from '@cloudscape-design/components/form-field';
-import { type ReactNode } from 'react';
+import type { ReactNode } from 'react';
 import { useLocation } from 'wouter';
 import { StoredManifest } from '../../src/contracts/probes/schedule.ts';
 import { ApiError, api, toApiError } from '../api/client.ts';

@@ -3,7 +3,7 @@ import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { useMutation } from '@tanstack/react-query';
-import { type ReactNode } from 'react';
+import type { ReactNode } from 'react';
 import type { CounterPreview } from '../../src/contracts/probes/request-queries.ts';
 import { ProbeSettings, setRequestQueries, type VerifyEntry } from '../../src/contracts/probes/settings.ts';
 import type { RequestBody } from '../../src/shared/api/client.ts';

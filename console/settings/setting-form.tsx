@@ -2,7 +2,7 @@ import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
 import Header from '@cloudscape-design/components/header';
 import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
-import { type ReactNode } from 'react';
+import type { ReactNode } from 'react';
 import type { ZodNumber } from 'zod';
 import type { SettingName, SettingValue } from '../../src/contracts/config/settings.ts';
 import { useSetting } from '../api/queries.ts';
