@@ -8,7 +8,7 @@ const namespaces = [
 ].join(' ');
 
 /** Builds a Word document from the content of its parts, by the name of each part's root element. */
-export function buildDocx({ body, ...others }: { body: string; styles?: string; footnotes?: string; hdr?: string }) {
+export function buildDocx({ body, ...others }: { body: string } & Record<string, string>) {
   const parts = Object.entries({ document: `<w:body>${body}</w:body>`, ...others }).map(([root, content]) => [
     `word/${root === 'hdr' ? 'header1' : root}.xml`,
     strToU8(`<?xml version="1.0"?><w:${root} ${namespaces}>${content}</w:${root}>`),

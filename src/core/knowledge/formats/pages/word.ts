@@ -104,6 +104,20 @@ function prepareElements(parent: Document | Element, runs: Element[], listStyles
   }
 }
 
+/** The library restarts a list after each other paragraph, so a bookmark gives each top-level step its number. */
+function numberSteps(part: Document): void {
+  const counts = new Map<string | undefined, number>();
+  for (const paragraph of findElements('w:p', part)) {
+    const properties = getChild(paragraph, 'w:pPr');
+    const numbering = getChild(properties, 'w:numPr');
+    const isRemoved = getText(paragraph) === '' || getChild(getChild(properties, 'w:rPr'), 'w:del') !== undefined;
+    if (getValue(numbering, 'w:ilvl') !== '0' || isRemoved) continue;
+    const list = getValue(numbering, 'w:numId');
+    counts.set(list, (counts.get(list) ?? 0) + 1);
+    paragraph.children.unshift(new Element('w:bookmarkStart', { 'w:name': `step-${counts.get(list)}` }));
+  }
+}
+
 /** Converts a Word document, given the files of its archive. Comments and tracked deletions are left out. */
 export async function convertWord(entries: readonly ArchiveEntry[]): Promise<HtmlPage> {
   const findEntry = (name: string) => entries.find((entry) => entry.name === name);
@@ -124,6 +138,7 @@ export async function convertWord(entries: readonly ArchiveEntry[]): Promise<Htm
         );
       const part = parseXml(xml);
       prepareElements(part, [], listStyles);
+      numberSteps(part);
       const root = part.children.find(isTag);
       if (root?.name === 'w:hdr' || root?.name === 'w:ftr') root.children = [new Element('w:body', {}, root.children)];
       return render(part, { xmlMode: true, encodeEntities: 'utf8' });
@@ -131,7 +146,9 @@ export async function convertWord(entries: readonly ArchiveEntry[]): Promise<Htm
     // With `file`, the library reads the archive through these functions, and thus within the limits of an archive.
     const input = { file: { exists: (name: string) => locate(name) !== undefined, read } };
     const { value } = await mammoth.convertToHtml(input as never, { styleMap, includeEmbeddedStyleMap: false });
-    return value.replace(/<a href="#(foot|end)note-ref-\d+">↑<\/a>/g, '');
+    return value
+      .replace(/<a href="#(foot|end)note-ref-\d+">↑<\/a>/g, '')
+      .replace(/<ol><li><a id="step-(\d+)">/g, '<ol start="$1"><li><a>');
   }
 
   const parts = new Set<string>();

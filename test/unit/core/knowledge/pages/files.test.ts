@@ -8,6 +8,10 @@ import { read } from './read.ts';
 
 const load = (name: string) => readFileSync(join(import.meta.dirname, '../../../../fixtures/documents', name));
 const paragraph = (text: string) => `<w:p><w:r><w:t>${text}</w:t></w:r></w:p>`;
+const step = paragraph('Step').replace(
+  '<w:p>',
+  '<w:p><w:pPr><w:numPr><w:ilvl w:val="0"/><w:numId w:val="1"/></w:numPr></w:pPr>',
+);
 const line = (text: string, y = 700) => `BT /F 11 Tf 50 ${y} Td (${text}) Tj ET\n`;
 const scan = 'q 600 0 0 800 0 0 cm /I Do Q\n';
 
@@ -68,6 +72,16 @@ test.each([
     'a.mht',
     buildMhtml(Buffer.from('<meta charset="windows-1251"><p>\xc4\xe0', 'latin1'), 'text/html'),
     'Да',
+  ],
+  [
+    'the numbers of an interrupted list',
+    'a.docx',
+    buildDocx({
+      body: step + paragraph('Note') + step,
+      numbering:
+        '<w:abstractNum w:abstractNumId="1"><w:lvl w:ilvl="0"><w:numFmt w:val="decimal"/></w:lvl></w:abstractNum><w:num w:numId="1"><w:abstractNumId w:val="1"/></w:num>',
+    }),
+    '1. Step\n\nNote\n\n2. Step',
   ],
   [
     'page headers and footnotes',
