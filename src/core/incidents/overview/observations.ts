@@ -1,9 +1,10 @@
 // Words the top of the ranked observations for a first screen.
 
 import type { Resource } from '../../../contracts/common/resource.ts';
+import { isApplicationResource } from '../../../contracts/common/resource.ts';
 import type { Diagnosis, Finding } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine } from '../../../contracts/diagnosis/evidence.ts';
-import type { Observation } from '../../../contracts/diagnosis/observation.ts';
+import type { Observation, ObservationOf } from '../../../contracts/diagnosis/observation.ts';
 import type { Exhibit } from '../../../contracts/incidents/overview.ts';
 import { addPeriod } from '../../../text/text.ts';
 import { formatKind, formatResource } from '../../../views/common/resource.ts';
@@ -81,6 +82,13 @@ export function describeObservations(
   };
 }
 
+/** The error of a caller that names the failing workload is an effect of the failure. */
+const isFromCaller = ({ resource, example }: ObservationOf<'log'>, subject: Resource | undefined): boolean =>
+  subject !== undefined &&
+  isApplicationResource(subject) &&
+  resource.name !== subject.name &&
+  example.includes(subject.name);
+
 /**
  * Selects what an approver must see: what the application itself logs, unless the screen quotes that already, and the best
  * other observation that could be a reason. A platform's report of a failed check says neither.
@@ -90,7 +98,9 @@ function selectDecisive(
   error: Observation | undefined,
   { shown, subject }: Screen,
 ): Exhibit[] {
-  const logs = items.filter((item) => item.type === 'log' && getRelevance(item) !== 'context');
+  const logs = items.filter(
+    (item) => item.type === 'log' && getRelevance(item) !== 'context' && !isFromCaller(item, subject),
+  );
   const isQuoted = shown.some(({ ref }) => ref?.type === 'log');
   const log = isQuoted ? undefined : (logs.find((item) => item === error) ?? logs[0]);
   const reason = items.find((item) => item !== log && getRelevance(item) === 'reason');
@@ -98,10 +108,11 @@ function selectDecisive(
     .filter((item) => item === log || item === reason)
     .map((item) => {
       const { name } = item.resource;
-      if (item.type === 'log') return { type: 'log', caption: `Log of ${name}`, lines: [toText(item)] };
+      const text = name === subject?.name ? toText(item) : `${name}: ${toText(item)}`;
+      if (item.type === 'log') return { type: 'log', caption: `Log of ${name}`, lines: [text] };
       return {
         type: 'fact',
-        caption: addPeriod(name === subject?.name ? toText(item) : `${name}: ${toText(item)}`),
+        caption: addPeriod(text),
         lines: [],
       };
     });

@@ -9,11 +9,10 @@ import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import { readReport } from '../../../support/aws-reports.ts';
 import { findCandidate } from '../../../support/llm/agent-script.ts';
 import { startWithModel } from '../../../support/llm/model-server.ts';
-import { repoPath } from '../../../support/process/run-cli.ts';
 import { startReportServer } from '../../../support/server/aws-report.ts';
 import { startDemoServer, startOutage } from '../../../support/server/demo.ts';
 import { expectProblem, type HttpTestServer } from '../../../support/server/http.ts';
-import { cart, startLifecycleServer } from '../../../support/server/lifecycle.ts';
+import { cart, startLifecycleServer, unexplained } from '../../../support/server/lifecycle.ts';
 import { getDetails } from '../../../support/server/reasoning.ts';
 import { findPendingApproval, tenant } from '../../../support/server/test-server.ts';
 
@@ -98,6 +97,29 @@ test('after a new investigation, a rejected fix is planned only on request, and 
   expect(screen.replace(/\s+/g, ' ')).toMatch(/ada rejected this fix before \(.*\): Fixing forward/);
 });
 
+test('the incident that takes over the alerts of a merge does not offer their rejected fix', async () => {
+  const server = await startLifecycleServer();
+  await server.fire(unexplained);
+  const target = await server.reach('escalated');
+  await server.fire(cart);
+  const first = await server.until('a request', () => findPendingApproval(server));
+  await server.decide(first, {
+    as: 'ada',
+    body: { verdict: 'rejected', planHash: first.planHash, reason: 'It leaks' },
+  });
+  const [rejected] = (await get<IncidentDetails>(server, `incidents/${first.incident}`)).proposals;
+  await server.command(first.incident, 'merge', { into: target.id });
+  await server.until('its result', async () =>
+    (await server.incidents()).find(
+      ({ id, investigation, status }) => id === target.id && investigation && status !== 'open',
+    ),
+  );
+  const { incident, overview, proposals } = await get<IncidentDetails>(server, `incidents/${target.id}`);
+  expect(incident.diagnosis?.findings[0]?.object.name).toBe('cart');
+  expect(proposals.map(({ plan }) => plan.title)).not.toContain(rejected?.plan.title);
+  expect(overview.done[0]).toMatch(/was rejected on incident .* by ada: It leaks/);
+});
+
 test('a split keeps a rejection', async () => {
   const server = await startLifecycleServer();
   await server.fire(cart);
@@ -139,7 +161,7 @@ test.for([
   ['release-needs-a-new-secret', /Why .*HOOK_ENCRYPTION_KEY.* Fix /],
   ['dead-letters-after-an-outage', /Why .*503.*until 07:51.* Fix /],
 ] as const)('the request for %s has the decisive evidence %s', async ([name, expected]) => {
-  const server = await startReportServer(readReport(repoPath(`test/fixtures/aws-reports/${name}`)), { env: {} });
+  const server = await startReportServer(readReport(name), { env: {} });
   const screen = formatIncident(await server.investigate(), 'mendgate');
   expect(screen.replace(/\s+/g, ' ')).toMatch(expected);
 });
