@@ -1,5 +1,5 @@
 import { isAwsResource } from '../../../contracts/common/resource.ts';
-import { type Instant } from '../../../contracts/common/time.ts';
+import type { Instant } from '../../../contracts/common/time.ts';
 import type { Observation } from '../../../contracts/diagnosis/observation.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';

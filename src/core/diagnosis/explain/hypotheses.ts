@@ -20,7 +20,7 @@ import { type Failure, type Location, listMembers, type NearbyFault } from '../l
 import { quoteObservation, rankObservations } from '../observations.ts';
 import { createUrgencyRating } from '../rank/urgency.ts';
 import { findFailureOfNode } from './comparisons.ts';
-import { type RunningFailure } from './explanation.ts';
+import type { RunningFailure } from './explanation.ts';
 import { compareReplicas } from './replicas.ts';
 
 /** Whether a rule has recognized a present fault on something that the start of a failure depends on. */

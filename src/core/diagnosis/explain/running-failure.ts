@@ -1,7 +1,7 @@
 // Selects the component and the error that stand for a failure whose source runs.
 
 import { formatValue } from '../../../views/alerts/query.ts';
-import { type Evidence } from '../../evidence/finding.ts';
+import type { Evidence } from '../../evidence/finding.ts';
 import { isAboutContainer } from '../../evidence/logs/error-kinds.ts';
 import { isAwsComponent } from '../graph/aws-component.ts';
 import {
