@@ -14,6 +14,7 @@ import { type ReactNode, useId } from 'react';
 import { useIsShown } from '../app/features.ts';
 import type { ControlProps, Field, FormValues } from '../forms/field.ts';
 import { FormProblem } from '../forms/form-problem.tsx';
+import { incompleteTime, toPickerAttributes } from '../forms/incomplete-time.ts';
 import { type FormDefinition, loadUnlessRemoved, useForm } from '../forms/use-form.ts';
 import { LoadError, LoadingSkeleton } from './section.tsx';
 import { InlineText } from './untrusted-text.tsx';
@@ -165,6 +166,14 @@ export function Control({ field, value, onChange }: ControlProps): ReactNode {
         options={[...(blank ? [blank] : []), ...field.options.map((option) => ({ value: option }))]}
         selectedOption={(value === '' && blank) || { value }}
         onChange={({ detail }) => onChange(detail.selectedOption.value ?? '')}
+      />
+    );
+  if (field.type === 'datetime-local')
+    return (
+      <Input
+        nativeInputAttributes={toPickerAttributes(onChange)}
+        value={value === incompleteTime ? '' : value}
+        onChange={({ detail }) => onChange(detail.value)}
       />
     );
   const privacy = field.secret && { autoComplete: 'new-password', spellcheck: false };

@@ -2,6 +2,7 @@ import { useState } from 'react';
 import { toApiError } from '../api/client.ts';
 import type { Field, FormValues } from './field.ts';
 import { placeIssues } from './field-errors.ts';
+import { incompleteTime } from './incomplete-time.ts';
 import { mergeChoices, mergeLines } from './merge.ts';
 import { useSubmit } from './use-submit.ts';
 import { useUnsavedInput } from './use-unsaved-input.tsx';
@@ -93,7 +94,10 @@ export function useForm<Definition extends FormDefinition>(opened: Definition, o
     },
   });
   const refusal = placeIssues(conflict ? null : request.error, fields);
-  const validate = ({ name, validate }: Field) => (name in values ? validate?.(typed[name] ?? '') : undefined);
+  function validate({ name, type, validate }: Field): string | undefined {
+    if (type === 'datetime-local' && typed[name] === incompleteTime) return 'Enter both the date and the time.';
+    return name in values ? validate?.(typed[name] ?? '') : undefined;
+  }
   return {
     definition,
     fields,

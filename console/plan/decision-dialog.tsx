@@ -10,13 +10,14 @@ import Textarea from '@cloudscape-design/components/textarea';
 import { useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { type ApprovalDetails, listUnconfirmed, toDecisionFields } from '../../src/contracts/api/approvals.ts';
-import { parseInstant } from '../../src/contracts/common/time.ts';
+import { parseTypedTime } from '../../src/shared/common/typed-time.ts';
 import { getReviewedFields } from '../../src/shared/remediation/request.ts';
 import { api } from '../api/client.ts';
 import { useIncident } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import type { FormValues } from '../components/form-dialog.tsx';
 import { ErrorAlert } from '../components/section.tsx';
+import { findRefusal } from '../components/time-fields.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 import { FormProblem } from '../forms/form-problem.tsx';
 import { useForm } from '../forms/use-form.ts';
@@ -49,7 +50,8 @@ export function DecisionDialog({ approvalRequest: opened, verdict, link, onClose
   const [startTime, setStartTime] = useState<string>();
   const [isAskedFirst, setAskedFirst] = useState(false);
   const isPlanApproval = verdict === 'approved' && approvalRequest.kind === 'plan_approval';
-  const runAt = parseInstant(startTime);
+  const timeRefusal = startTime ? findRefusal(() => parseTypedTime(startTime, timeZone)) : undefined;
+  const runAt = startTime && !timeRefusal ? parseTypedTime(startTime, timeZone) : undefined;
   const isBadTime = startTime !== undefined && (runAt === undefined || runAt <= new Date().toISOString());
   const labels = getVerdictLabels(approvalRequest, verdict);
   const tooLong = reason.length > maxReasonLength;
@@ -130,7 +132,7 @@ export function DecisionDialog({ approvalRequest: opened, verdict, link, onClose
         {isPlanApproval && approvalRequest.schedule === undefined && (
           <StartTime
             value={startTime}
-            isInvalid={isBadTime && (submitted || startTime !== '')}
+            error={isBadTime && (submitted || startTime !== '') && (timeRefusal ?? 'Enter a time in the future.')}
             onChange={setStartTime}
           />
         )}
@@ -187,11 +189,11 @@ function UpdateAlert({
 interface StartTimeProps {
   /** A local date and time, or undefined to run now. */
   value: string | undefined;
-  isInvalid: boolean;
+  error: string | false;
   onChange(value: string | undefined): void;
 }
 
-function StartTime({ value, isInvalid, onChange }: StartTimeProps): ReactNode {
+function StartTime({ value, error, onChange }: StartTimeProps): ReactNode {
   return (
     <SpaceBetween size="xs">
       <Checkbox checked={value !== undefined} onChange={({ detail }) => onChange(detail.checked ? '' : undefined)}>
@@ -201,7 +203,7 @@ function StartTime({ value, isInvalid, onChange }: StartTimeProps): ReactNode {
         <FormField
           label={`Start time (${timeZone})`}
           constraintText="If it cannot start within an hour of this time, it does not run. You can cancel until it starts."
-          errorText={isInvalid && 'Enter a time in the future.'}
+          errorText={error}
         >
           <Input
             value={value}

@@ -2,6 +2,7 @@ import type { ReactNode } from 'react';
 import { useLocation } from 'wouter';
 import type { TemporaryChangeCommand } from '../../src/contracts/api/temporary-changes.ts';
 import type { TemporaryChange } from '../../src/contracts/remediation/temporary-change.ts';
+import { parseTypedTime } from '../../src/shared/common/typed-time.ts';
 import { formatResource } from '../../src/views/common/resource.ts';
 import { describeEnd, describeFields, describeReason } from '../../src/views/remediation/temporary-change.ts';
 import { api } from '../api/client.ts';
@@ -12,7 +13,9 @@ import { type Dialogs, ResourceTable } from '../components/resource-table.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import type { QueryState } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
+import { timeField } from '../components/time-fields.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
+import { timeZone } from '../view-models/format.ts';
 
 const note: Field = { name: 'note', label: 'Note' };
 
@@ -50,13 +53,11 @@ function listDialogs(change: TemporaryChange, navigate: (path: string) => void):
     Postpone: confirm(
       'Postpone the reminder',
       `"${title}" stays on the list.`,
-      ({ until = '' }) => send({ command: 'postpone', until: new Date(until).toISOString() }),
+      ({ until = '' }) => send({ command: 'postpone', until: parseTypedTime(until, timeZone) }),
       [
         {
-          name: 'until',
-          label: 'Next reminder',
-          description: 'In your time zone.',
-          type: 'datetime-local',
+          ...timeField('until', 'Next reminder'),
+          description: `In ${timeZone}.`,
           required: true,
         },
       ],

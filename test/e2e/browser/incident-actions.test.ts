@@ -84,12 +84,14 @@ test('a silence does what its form and its preview say', async () => {
   await fill('Except', 'severity=critical, team=db\nworkload=cart');
   await see('Its exceptions let 2 through.');
 
+  await dialog.getByLabel('Start', { exact: true }).press('1');
+  await fill('Comment', 'Patching');
+  await see('Enter both the date and the time.');
   // That day is a Monday.
   await fill('Start', '2099-01-05T14:00');
   await fill('End', '2099-01-06T14:00');
   await pickWeekly(page, ['Sat', 'Sun'], '22:00', '04:00');
   await pickTimeZone(page, 'Europe/Berlin');
-  await fill('Comment', 'Patching');
   await dialog.getByRole('button', { name: 'Create silence' }).click();
   await see('would have no effect');
   await page.screenshot({ path: join(getScreenshotDir(), 'create-silence.png'), animations: 'disabled' });
