@@ -29,7 +29,7 @@ const addRanks = (findings: readonly Finding[]): Finding[] =>
 
 /**
  * The rules have already told their faults apart, so the LLM's finding matches only the closest one. It also replaces
- * the explanations of its outage that are weak, or whose every fix it opposes.
+ * the explanations of its outage that are weak, or whose fixes it opposes in favor of another plan or another cause on the same object.
  */
 function selectSameFault(own: Finding, rules: readonly Finding[]): Finding[] {
   // On AWS, every finding explains the incident's alarms, whichever resource it is about.
@@ -44,7 +44,8 @@ function selectSameFault(own: Finding, rules: readonly Finding[]): Finding[] {
     ...related.filter((rule) => affects(own, rule) || affects(rule, own)),
     ...related.filter(isOpposed),
   ];
-  const replaced = related.filter((rule) => !isDecisive(rule) || isOpposed(rule));
+  const hasPlan = findRecommended([own, ...rules]) !== undefined;
+  const replaced = related.filter((rule) => !isDecisive(rule) || (isOpposed(rule) && (hasPlan || onObject(rule))));
   return rules.filter((rule) => rule === closest || isRecommended(rule) || replaced.includes(rule));
 }
 

@@ -132,7 +132,7 @@ test('assistant mode for the failing resource, the target or the object of any s
   const pinned = { ...plan.target, name: 'pinned' };
   const decide = async (changes: object) =>
     (await decideAgain(server.ports, { ...proposal, plan: { ...plan, ...changes } }, { facts, now: server.now() }))
-      .verdict;
+      .policy.verdict;
   const withStep = (ref: object) => ({ steps: [...plan.steps, { ...plan.steps[0], ref }] });
   expect(await decide({ preconditions: [{ ...plan.preconditions[0], object: pinned }] })).toBe('suggest');
   expect(await decide({ target: pinned })).toBe('suggest');

@@ -141,7 +141,7 @@ test.for<[string, Partial<Roster>, boolean]>([
   ],
 ])('whether approvers who %s can give two approvals', async ([, team, isEnough]) => {
   const blocker = expect.stringMatching(
-    /needs 2 approvals, but only 1 can be given\. To approve it now.*high=1.*investigate again/,
+    /needs 2 approvals, but only 1 can be given\. To approve it now.*high=1.*investigate the incident again/,
   );
   expect(await assessQuorum(createModelStore(), { ...roster, ...team }, request, proposal)).toEqual(
     isEnough ? {} : { blocker },
@@ -164,8 +164,8 @@ test.for<[object, RegExp]>([
 test.each([
   [true, 'ada', /^ada$/],
   [false, 'ada', /given\. To approve it alone, turn on/],
-  [true, undefined, /other approvers.*alone, reject this plan/],
-  [false, undefined, /other approvers.*alone, turn on.*reject this plan/],
+  [true, undefined, /other approvers.*alone, investigate/],
+  [false, undefined, /other approvers.*alone, turn on.*investigate/],
 ])(
   'what a sole approver is told if the mode is %s and the request names %s',
   async (isSingleApproverOn, onlyApprover, expected) => {
