@@ -9,6 +9,7 @@ import { hasKind } from '../../evidence/logs/error-kinds.ts';
 import { findMention, hasGrown, hasWord, isNamedInPart, type Mention, toWords } from '../changes/field-weight.ts';
 import { countsOwnErrors } from '../graph/aws.ts';
 import { type Component, findFailedCall, isReported, listMainErrors } from '../graph/component.ts';
+import { findSource } from '../graph/source.ts';
 import { isWorkload } from '../graph/workload.ts';
 import { isSymptomOnly } from '../hypothesis.ts';
 import { findAlternative } from './alternatives.ts';
@@ -249,12 +250,17 @@ function limitToOwnFailure(candidate: Candidate, signs: Signs): Signs {
  */
 function isAboutCalls({ examination: { hypotheses, healthyUntil }, component }: Candidate): boolean {
   if (hypotheses.some((item) => 'dependency' in item.analysis.facts && !isSymptomOnly(item))) return true;
-  const call = findFailedCall(component);
-  if (call?.callee?.edge && !call.callee.isAssumed && hasKind(call, 'timed-out', 'connection-refused')) return true;
+  // The failure can lead on to another component, which is the one that loses its server.
+  if ([component, findSource(component).at(-1)?.to].some((item) => item && missesServer(item))) return true;
   const { condition, errors } = component;
   const { rolledOutAt } = condition;
   const hasWorked = rolledOutAt !== undefined && healthyUntil !== undefined && healthyUntil > rolledOutAt;
   return hasWorked && errors.some((error) => hasKind(error, ...dependencyErrorKinds));
+}
+
+function missesServer(component: Component): boolean {
+  const call = findFailedCall(component);
+  return call?.callee?.edge !== undefined && !call.callee.isAssumed && hasKind(call, 'timed-out', 'connection-refused');
 }
 
 /** Whether a component logs errors that name none of its dependencies. If it has failed from its start, they are not new. */
