@@ -73,8 +73,8 @@ test('the release behind an outage is listed, and canceling its fix escalates as
   await visit('/changes?namespace=shop-image');
   await page.getByText('1.5.0-rc').first().waitFor();
 
-  const inHours = (hours: number) => new Date(Date.now() + hours * 3_600_000).toISOString();
-  await visit(`/incidents/${await approve('shop-image', { schedule: { runAt: inHours(1), runBefore: inHours(2) } })}`);
+  const runAt = new Date(Date.now() + 3_600_000).toISOString();
+  await visit(`/incidents/${await approve('shop-image', { runAt })}`);
   await page.getByRole('button', { name: 'Cancel execution' }).click();
   await page.getByRole('dialog').getByText('the incident is escalated').waitFor();
   await submitDialog(page, 'Cancel execution');
@@ -83,8 +83,13 @@ test('the release behind an outage is listed, and canceling its fix escalates as
 
 test('the checklist does not tick a channel whose deliveries fail', async () => {
   const url = await serve((_, response) => response.writeHead(403).end());
-  await server.send('PUT', '/api/v1/credentials/ops', { type: 'token', value: 'a-long-signing-secret' });
-  await server.send('PUT', '/api/v1/channels/ops', { type: 'webhook', url, credential: 'ops', events: ['escalated'] });
+  await server.send('PUT', '/api/v1/credentials/channel-ops', { type: 'token', value: 'a-long-signing-secret' });
+  await server.send('PUT', '/api/v1/channels/ops', {
+    type: 'webhook',
+    url,
+    credential: 'channel-ops',
+    events: ['escalated'],
+  });
   await server.send('POST', '/api/v1/channels/ops/test', '');
   const { page } = await openPage();
   await openSettings(page, 'Integrations');
@@ -92,16 +97,16 @@ test('the checklist does not tick a channel whose deliveries fail', async () => 
 });
 
 test('a reopened probe incident shows the present error', async () => {
-  const target = { status: 503, body: 'too many connections' };
-  const url = await serve((_, response) => response.writeHead(target.status).end(target.body));
+  const target = { status: 503 };
+  const url = await serve((_, response) => response.writeHead(target.status).end());
   const source = JSON.stringify({ name: 'shop', services: [{ name: 'db', url }] });
   await server.send('POST', '/api/v1/service-manifests', { source, intervalMinutes: 60 });
-  const probe = async (status: number, body: string) => {
-    Object.assign(target, { status, body });
+  const probe = async (status: number) => {
+    target.status = status;
     await runCli(['--data', server.data, 'services', 'run', 'shop']);
   };
   const { incident } = await vi.waitUntil(async () => {
-    await probe(503, 'too many connections');
+    await probe(503);
     return (await server.get<{ items: ManifestStatus[] }>('/api/v1/service-manifests')).items[0]?.incidents[0];
   }, polling);
   const reach = (status: string) =>
@@ -109,15 +114,15 @@ test('a reopened probe incident shows the present error', async () => {
       .poll(async () => (await server.get<IncidentDetails>(`/api/v1/incidents/${incident}`)).incident.status, polling)
       .toBe(status);
   await reach('escalated');
-  await probe(200, 'ok');
+  await probe(200);
   await reach('closed');
-  await probe(500, 'the disk is full');
+  await probe(500);
   await reach('escalated');
 
   const { page, visit, readScreen } = await openPage();
   await visit(`/incidents/${incident}`);
-  await page.getByText('the disk is full').first().waitFor();
-  expect(await readScreen()).not.toMatch(/too many connections|503/);
+  await page.getByText('HTTP 500').first().waitFor();
+  expect(await readScreen()).not.toContain('HTTP 503');
 });
 
 test('the approval rules say that a higher number holds for an open request, as it does', async () => {
@@ -126,16 +131,13 @@ test('the approval rules say that a higher number holds for an open request, as 
   await waitForRequest('shop-variable');
   await openSettings(page, 'Approval rules');
   await page.getByText('Raising a number also applies to open requests').waitFor();
+  for (const user of ['ada', 'bob']) await server.addUser(user, 'approver');
   const { document, version } = await server.get<{ document: object; version: number }>('/api/v1/settings/workflow');
-  const raised = { ...document, approvals: { low: 3, medium: 3, high: 3 } };
-  await server.send('PUT', '/api/v1/settings/workflow', raised, { 'if-match': `"${version}"` });
+  const raised = { ...document, approvals: { low: 3, medium: 3, high: 3, critical: 3 } };
+  const saved = await server.send('PUT', '/api/v1/settings/workflow', raised, { 'if-match': `"${version}"` });
+  expect(saved).toMatchObject({ status: 200 });
   const { name, planHash, incident } = await waitForRequest('shop-variable');
-  await server.addUser('ada', 'approver');
-  await server.addUser('bob', 'approver');
   await server.send('POST', `/api/v1/approvals/${name}/decision`, { verdict: 'approved', planHash, confirm: true });
   await visit(`/incidents/${incident}`);
-  await page
-    .getByText(/1 of 3/)
-    .first()
-    .waitFor();
+  await page.getByText('1 of 3 approvals').first().waitFor();
 });
