@@ -6,13 +6,18 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { listAuthors, type Proposal } from '../../contracts/remediation/remediation.ts';
+import type { Schedule } from '../../contracts/remediation/timing.ts';
 import type { AnyRequest, Ballot } from '../../shared/remediation/request.ts';
+import { getExpectedStart } from '../../shared/remediation/request.ts';
 import { describeReason } from '../../views/remediation/approval-reasons.ts';
+import { describeHold } from '../../views/remediation/policy.ts';
+import { formatSchedule } from '../../views/remediation/timing.ts';
 import { checkGuardrails } from '../planning/guardrails.ts';
 import { computePlanHash } from '../planning/plan-hash.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { evaluatePolicy } from '../policy/evaluate.ts';
 import { getProposalFacts } from '../policy/facts.ts';
+import { findHold } from '../policy/holds.ts';
 import { isKillSwitchOn } from '../policy/kill-switch.ts';
 import { applyDecision, assertChangesNothing } from './decisions.ts';
 import { isSingleApprover, waiveQuorum } from './quorum.ts';
@@ -64,6 +69,33 @@ export async function checkDecision(
   await verifyIndependence(store, vote);
   await assertWithinRules(ports, review);
   return { ...decided, proof, approvers, isAlone };
+}
+
+/**
+ * Checks that an approval starts its plan when its user was told that it would: at once, or later.
+ *
+ * @param schedule - The time that an earlier approver has chosen.
+ * @throws MendgateError `PreconditionFailed` with the reason `start_changed`.
+ */
+export async function assertStartsAsExpected(
+  ports: CheckPorts,
+  { approvalRequest, proposal, incident, decision }: Review,
+  schedule: Schedule | undefined,
+  now: Instant,
+): Promise<void> {
+  const { verdict, expectedStart, runAt } = decision;
+  if (verdict !== 'approved' || approvalRequest.kind !== 'plan_approval' || !expectedStart || runAt) return;
+  const hold = await findHold(ports, { incident, proposal, schedule }, now);
+  if (getExpectedStart({ hold, schedule }) === expectedStart) return;
+  const delay = hold ? describeHold(hold) : schedule && `another approver scheduled it ${formatSchedule(schedule)}`;
+  throw new MendgateError(
+    'PreconditionFailed',
+    delay
+      ? `this plan would no longer start at once, because ${delay}`
+      : 'this plan would now start at once, and not later, as it said when you reviewed it',
+    'Review it and decide again.',
+    { reason: 'start_changed' },
+  );
 }
 
 /**

@@ -4,9 +4,7 @@ import { addSeconds, type Instant, toInstant, toMillis } from '../../contracts/c
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import type { Schedule } from '../../contracts/remediation/timing.ts';
 import type { Ballot } from '../../shared/remediation/request.ts';
-import { getExpectedStart } from '../../shared/remediation/request.ts';
 import { formatUtcMinute } from '../../views/common/time.ts';
-import { describeHold } from '../../views/remediation/policy.ts';
 import { formatSchedule } from '../../views/remediation/timing.ts';
 import { getEarliestRunTime } from '../platform/common/maintenance-window.ts';
 import type { Ports } from '../platform/ports/ports.ts';
@@ -15,8 +13,6 @@ import { requireItem } from '../platform/store/read.ts';
 import { type Stored, schemas } from '../platform/store/schemas.ts';
 import { getProposalFacts } from '../policy/facts.ts';
 import { findBlockingFreeze } from '../policy/freezes.ts';
-import { findHold } from '../policy/holds.ts';
-import type { Review } from './checks.ts';
 
 const defaultPeriodSeconds = 3600;
 const minPeriodSeconds = 60;
@@ -104,31 +100,4 @@ export async function assertCanStart(
       `the plan cannot start at ${formatUtcMinute(opensAt)}, because ${freeze}`,
       'Choose a time outside the freeze.',
     );
-}
-
-/**
- * Checks that an approval starts its plan when its user was told that it would: at once, or later.
- *
- * @param schedule - The time that an earlier approver has chosen.
- * @throws MendgateError `PreconditionFailed` with the reason `start_changed`.
- */
-export async function assertStartsAsExpected(
-  ports: Pick<Ports, 'store' | 'settings'>,
-  { approvalRequest, proposal, incident, decision }: Review,
-  schedule: Schedule | undefined,
-  now: Instant,
-): Promise<void> {
-  const { verdict, expectedStart, runAt } = decision;
-  if (verdict !== 'approved' || approvalRequest.kind !== 'plan_approval' || !expectedStart || runAt) return;
-  const hold = await findHold(ports, { incident, proposal, schedule }, now);
-  if (getExpectedStart({ hold, schedule }) === expectedStart) return;
-  const delay = hold ? describeHold(hold) : schedule && `another approver scheduled it ${formatSchedule(schedule)}`;
-  throw new MendgateError(
-    'PreconditionFailed',
-    delay
-      ? `this plan would no longer start at once, because ${delay}`
-      : 'this plan would now start at once, and not later, as it said when you reviewed it',
-    'Review it and decide again.',
-    { reason: 'start_changed' },
-  );
 }

@@ -8,11 +8,11 @@ import {
   SkippableErrorCode,
 } from '../../contracts/api/approvals.ts';
 import type { EditRequest } from '../../contracts/api/reviews.ts';
-import { type Principal } from '../../contracts/auth/principal.ts';
+import type { Principal } from '../../contracts/auth/principal.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import { copyAsJson, type Json } from '../../contracts/common/json.ts';
 import type { AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
-import { type Proposal } from '../../contracts/remediation/remediation.ts';
+import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { type AnyRequest, fromBallot, toBallot } from '../../shared/remediation/request.ts';
 import { assertCoversPlan } from '../platform/access/tenancy/plans.ts';
 import type { Ports } from '../platform/ports/ports.ts';
@@ -23,7 +23,7 @@ import { keys } from '../platform/store/keys.ts';
 import { loadItem, requireItem } from '../platform/store/read.ts';
 import { anyRequest, checkUnchanged, createItem, schemas, updateItem } from '../platform/store/schemas.ts';
 import { requireApprover } from './approvers.ts';
-import { checkDecision } from './checks.ts';
+import { assertStartsAsExpected, checkDecision } from './checks.ts';
 import { assertCommentsSeen, cleanRemark } from './comments.ts';
 import { assertReplaceable, selectAlternative } from './decisions.ts';
 import { checkEdit } from './edits.ts';
@@ -31,7 +31,7 @@ import { linkSecretName, parseApprovalLink, validateApprovalLink } from './link.
 import { buildNotificationUpdate, getNotificationKey } from './notification-records.ts';
 import { queueCallback, queueFollowUpEmails } from './outbox.ts';
 import { formatApprovalName, getApprovalRequest, isOpen, requireProposal } from './requests.ts';
-import { assertCanStart, assertStartsAsExpected } from './schedule.ts';
+import { assertCanStart } from './schedule.ts';
 import { castVote, signDecision, tallyApprovals } from './tally.ts';
 import { buildPlanVeto } from './vetoes.ts';
 

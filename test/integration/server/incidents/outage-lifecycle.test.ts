@@ -83,8 +83,7 @@ describe('a rejection', () => {
     expect(await server.incident()).toMatchObject({ id, status: 'escalated' });
 
     await server.command(id, 'investigate');
-    const offered = (await server.decideAll('rejected')).map(({ action }) => action.id);
-    expect(offered.sort()).toEqual(actions);
+    expect(await server.decideAll('rejected'), 'a rejection outlasts a new investigation').toEqual([]);
     expect(server.appliedCount(), 'only the test has written').toBe(1);
     server.demo.seed('demo-healthy');
     await server.resolve(alert);
@@ -102,7 +101,7 @@ describe('a rejection', () => {
     await server.decide(request, { as: 'ada', body });
     await server.until('the next plan', () => findPendingApproval(server));
     expect(formatIncident(await server.details(request.incident), 'mendgate')).toMatch(
-      /"\s+was\s+rejected\s+by\s+ada:\s+wrong\s+queue/,
+      /ada rejected "Drain the mail queue" \(.*\):\s+wrong\s+queue/,
     );
   });
 
