@@ -184,7 +184,7 @@ function measureBefore(
 
 /**
  * Whether the requests paused between a fault and its fix for longer than they ever did before. A datapoint after the
- * pause shows that CloudWatch is not just late.
+ * pause shows that CloudWatch is not just late. A minute without requests counts if most of it was before the fix.
  */
 function hasUnusualPause(counts: readonly RequestCount[], brokenAt: number): boolean {
   const pauses = counts.flatMap(({ to }, index) => {
@@ -192,7 +192,7 @@ function hasUnusualPause(counts: readonly RequestCount[], brokenAt: number): boo
     return next && to < 0 ? { endsAt: next.from, seconds: Math.round(Math.min(0, next.from) - to) } : [];
   });
   const usual = pauses.filter(({ endsAt }) => endsAt <= brokenAt).map(({ seconds }) => seconds);
-  return usual.length >= minUsualMinutes && (pauses.at(-1)?.seconds ?? 0) >= Math.max(...usual) + periodSeconds;
+  return usual.length >= minUsualMinutes && (pauses.at(-1)?.seconds ?? 0) >= Math.max(...usual) + periodSeconds / 2;
 }
 
 /** Says what the time after the last datapoint shows. CloudWatch has no datapoint for a minute without requests. */
