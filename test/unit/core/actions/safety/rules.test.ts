@@ -71,7 +71,7 @@ test.each(harms.filter(([rule, , text]) => rule === 'saturation' && !text.includ
     const input = toInput(scenario);
     if (typeof input === 'string') throw new Error(input);
     const client: Pick<Cluster, 'list' | 'logs'> = {
-      list: async (kind, namespace) => listKnown(input.cluster, kind, namespace),
+      list: async (kind, namespace) => [...listKnown(input.cluster, kind, namespace)],
       logs: async ({ pod }) => scenario.logs?.[pod],
     };
     const analysis = createEmptyAnalysis(input.plan.target, { id: 'external', title: 'Submitted' });
