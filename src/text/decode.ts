@@ -39,7 +39,10 @@ export function decodeText(bytes: Uint8Array, encoding = detectEncoding(bytes)):
 }
 
 /** Like `decodeText`, for a part of a file or a log that is of use even with damage. It never throws. */
-export const decodeLeniently = (bytes: Uint8Array): string => decodeText(bytes, detectEncoding(bytes) ?? 'utf-8');
+export function decodeLeniently(bytes: Uint8Array): string {
+  const encoding = detectEncoding(bytes);
+  return decodeText(bytes, encoding !== undefined && isSupported(encoding) ? encoding : 'utf-8');
+}
 
 /** Returns the label of the encoding of a text, or undefined if it is uncertain or the bytes are not text. */
 export function detectEncoding(bytes: Uint8Array): string | undefined {

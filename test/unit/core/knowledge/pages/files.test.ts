@@ -149,6 +149,7 @@ test.each([
   ['cut.pdf', 'cannot be read', buildPdf([{ operators: '' }]).subarray(0, 40)],
   ['bomb.docx', 'zip bomb', buildDocx({ body: ' '.repeat(4_000_000) })],
   ['sheet.xlsx', 'table as CSV', zipSync({ '[Content_Types].xml': strToU8('<Types/>') })],
+  ['utf-32.md', 'Save it as UTF-8', Buffer.from('fffe00006100000062000000', 'hex')],
   ['notes.rtf', 'Rich Text', '{\\rtf1 \\strike a}'],
   ['deep.html', 'nests more than', '<div class="a">'.repeat(2000)],
 ])('refuses %s with the cause', async (path, cause, content) => {
