@@ -8,7 +8,8 @@ import type { ArchiveEntry } from '../archives.ts';
 import { mib, readAll } from '../bytes.ts';
 import { getText, type HtmlPage } from './html.ts';
 
-const maxPartSize = 20 * mib;
+/** This much XML, about 1,000 pages, needs three quarters of the memory of a parser process. */
+const maxPartSize = 10 * mib;
 const textParts = /^word\/(document\d*|footnotes|endnotes)\.xml$/;
 const monospaceFont = /mono(?!type)|courier|consolas|menlo|monaco|lucida console|\bcode\b/i;
 const styleMap = [
