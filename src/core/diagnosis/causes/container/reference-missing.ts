@@ -182,7 +182,8 @@ function findInKubeletErrors(
     const name = missing?.name ?? findKeySource(view, volume, missing);
     if (missing === undefined || name === undefined) continue;
     const isOld = (ageSeconds(event.last, cluster.at) ?? 0) > recentSeconds;
-    if (isOld && cluster.get({ kind: missing.kind, namespace: view.namespace, name }).is === 'found') continue;
+    const ref = { kind: 'ConfigMap', namespace: view.namespace, name } as const;
+    if (isOld && missing.kind === ref.kind && cluster.get(ref).is === 'found') continue;
     const evidence = [toEventEvidence(event)];
     return { ...missing, name, key: missing.key, container: undefined, pod, evidence };
   }
