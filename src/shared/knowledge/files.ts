@@ -14,5 +14,5 @@ export function mergeFiles(entries: readonly KnowledgeFile[]): KnowledgeFile[] {
     defects: [...new Set([...a.defects, ...b.defects])],
   });
   const files = [...Map.groupBy(entries, getFileKey).values()].map((group) => group.reduce(merge));
-  return files.sort((a, b) => a.path.localeCompare(b.path));
+  return files.sort((a, b) => (a.path < b.path ? -1 : 1));
 }

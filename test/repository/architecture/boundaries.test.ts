@@ -117,7 +117,7 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   'console/': [...base],
 };
 
-const ioPackages = /^(node:(?!crypto$|util$|async_hooks$)|@aws-sdk\/|@kubernetes\/|(hono|ws|nodemailer)$)/;
+const ioPackages = /^(node:(?!crypto$|util$|async_hooks$|path\/posix$)|@aws-sdk\/|@kubernetes\/|(hono|ws|nodemailer)$)/;
 
 /** Returns the innermost module that has a file. */
 function findModule(path: string) {

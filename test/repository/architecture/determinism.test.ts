@@ -40,15 +40,20 @@ function isDeterministicDate(expression: Node): boolean {
   return expression.operator === 'instanceof';
 }
 
-/** They name both the locale and the time zone, so they do not depend on the host's. */
-const timeZoneLookups = ['src/contracts/common/time-zone.ts: Intl', 'src/views/common/time-zone.ts: Intl'];
+/** They name the locale and, for a time, the time zone, so they do not depend on the host's. */
+const explicitLookups = [
+  'src/contracts/common/time-zone.ts: Intl',
+  'src/core/knowledge/formats/pages/pdf/drawing.ts: Intl',
+  'src/core/knowledge/ticket-times.ts: Intl',
+  'src/views/common/time-zone.ts: Intl',
+];
 
 test('the core and its lower layers use no clock, randomness, locale or I/O', () => {
   const files = listFiles('src/{text,contracts,shared,views,core}/**/*.ts');
   expect(files).toContain('src/core/platform/ports/ports.ts');
   expect(
     files.flatMap((path) => findNondeterministicApis(path, readText(path)).map((name) => `${path}: ${name}`)),
-  ).toEqual(timeZoneLookups);
+  ).toEqual(explicitLookups);
 });
 
 test.each([

@@ -39,7 +39,7 @@ function findChange(client: AwsComponent, { callee }: CurrentError) {
     .flatMap(({ view }) =>
       view.events.filter(({ message }) => credentialChange.test(message)).map((event) => ({ ...event, ref: view.ref })),
     );
-  return changes.sort((a, b) => b.at.localeCompare(a.at))[0];
+  return changes.sort((a, b) => Date.parse(b.at) - Date.parse(a.at))[0];
 }
 
 /** A process reads a secret when it starts. If it is older than the present password, a new one may get that. */

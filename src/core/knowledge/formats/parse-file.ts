@@ -1,4 +1,4 @@
-import { posix } from 'node:path';
+import posix from 'node:path/posix';
 import type { FileFormat } from '../../../contracts/knowledge/format.ts';
 import { normalizeLine, sanitizeText } from '../../../text/text.ts';
 import { redactJson, redactText } from '../../platform/common/redaction.ts';
