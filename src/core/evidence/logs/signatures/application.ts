@@ -2,7 +2,7 @@ import { compileTrustedPattern } from '../../../../text/text.ts';
 import { defineLocalSignatures, type ErrorSignature } from '../signal.ts';
 
 /** Anchored to the start of a word so that matching does not restart at every slash. */
-const pathPattern = '(?<![^\\s"\'`:=([])(?<path>/[^\\s"\'`:,;()]{1,300})';
+const pathPattern = '(?<![^\\s"\'`:=([])(?<path>/(?!/)[^\\s"\'`:,;()]{1,300})';
 const joinPattern = (...parts: string[]) => compileTrustedPattern(parts.join(''), 'i');
 
 /** Errors local to the container: memory, files, modules and configuration. */

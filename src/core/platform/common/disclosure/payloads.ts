@@ -3,7 +3,7 @@
 import type { Span } from '../../../../text/spans.ts';
 import { isSentenceWord } from '../secrets/words.ts';
 import {
-  credentialTopic,
+  isAboutCredential,
   isCredentialLabel,
   isDescriptiveLabel,
   isMessage,
@@ -69,14 +69,14 @@ function listFields(text: string): Field[] {
 /** Finds the values of fields, except those that say what failed, where or how. */
 export function findFieldValues(text: string): Span[] {
   const fields = listFields(text);
-  const isAboutCredential = credentialTopic.test(text);
-  const isPayload = fields.length > maxSettings || isAboutCredential;
+  const isSensitive = isAboutCredential(text);
+  const isPayload = fields.length > maxSettings || isSensitive;
   const isEvidence = ({ name, value, span, isDumped }: Field): boolean => {
-    if (/^keys?$/i.test(name) && !isAboutCredential && !/denied|rejected|invalid|\b40[13]\b/i.test(text)) return true;
+    if (/^keys?$/i.test(name) && !isSensitive && !/denied|rejected|invalid|\b40[13]\b/i.test(text)) return true;
     if (isCredentialLabel(name)) return isSentenceWord(value) || (isSelfEvident(value) && !/^\d{5,}$/.test(value));
     if (!(isPayload || isDumped) || isSelfEvident(value) || isSentenceWord(value) || /^[a-z]{1,4}$/i.test(value))
       return true;
-    if (!isAboutCredential && compoundName.test(value)) return true;
+    if (!isSensitive && compoundName.test(value)) return true;
     const isBlamed = /(?:invalid|unknown|unsupported|unrecognized)(?: \w+)?:? $/i.test(
       text.slice(0, text.lastIndexOf(name, span[0])),
     );
@@ -94,11 +94,12 @@ const beforeNames =
 
 /** Finds the items of sequences. The first one names the program, the host or the error, and a subcommand can follow it. */
 export function* findItems(text: string): Generator<Span> {
+  const isSensitive = isAboutCredential(text);
   for (const { 0: whole, index } of text.matchAll(sequence)) {
     const before = text.slice(Math.max(0, index - 60), index);
     const isRow = /\b(?:values|contains) ?$/i.test(before);
-    if (!isRow && !/^\{[^,]*$/.test(whole) && beforeNames.test(before) && !credentialTopic.test(before)) continue;
-    const isLogin = /\w$/.test(before) && credentialTopic.test(before.split(/[ .]/).at(-1) ?? '');
+    if (!isRow && !/^\{[^,]*$/.test(whole) && beforeNames.test(before) && !isAboutCredential(before)) continue;
+    const isLogin = /\w$/.test(before) && isAboutCredential(before.split(/[ .]/).at(-1) ?? '');
     const isRecord = /\b[A-Z]\w+$/.test(before) && /^\((?:[^\s,=]+, ?){2,}[^\s,=]+\)$/.test(whole);
     const first = isRow ? 0 : /command:? '?$/i.test(before) ? 2 : 1;
     const isData =
@@ -115,7 +116,7 @@ export function* findItems(text: string): Generator<Span> {
       const isNamed = /[:=>] ?[bu]?\\?["'`]$/.test(whole.slice(0, start)) || /^\\?["'`] ?[:=]/.test(whole.slice(end));
       const isListed = quoted === undefined ? isData : isData || /, ?[bu]?\\?["'`]$/.test(whole.slice(0, start));
       if (!isListed || isNamed || position < first || isSelfEvident(value)) continue;
-      if (compoundName.test(value) && !credentialTopic.test(text)) continue;
+      if (compoundName.test(value) && !isSensitive) continue;
       if (previous === 'error' || (isMessage(value) && !isRow && !isLogin)) continue;
       if (!(previous.startsWith('-') && isDescriptiveOption(previous))) yield [index + start, index + end];
     }

@@ -6,7 +6,7 @@ import { findUnknownValues } from '../secrets/forms.ts';
 import { classifyName } from '../secrets/names.ts';
 import { blankPublicForms } from '../secrets/standard-forms.ts';
 import { isOptionName, isSentenceWord, withoutTerms } from '../secrets/words.ts';
-import { credentialTopic, isCredentialLabel, isDescriptiveLabel, isMessage, isSelfEvident } from './vocabulary.ts';
+import { isAboutCredential, isCredentialLabel, isDescriptiveLabel, isMessage, isSelfEvident } from './vocabulary.ts';
 
 const getTextBefore = (text: string, index: number): string => text.slice(Math.max(0, index - 100), index);
 
@@ -26,17 +26,42 @@ const publicIdentifiers = [
   /^(?:[A-Za-z]*\d*_+)+[A-Za-z]+$|^\d+-[A-Za-z-]+$/,
 ];
 
-/** Finds the values that are neither words nor numbers, unless a label says what they identify. */
-export function* findOpaqueValues(text: string): Generator<Span> {
-  for (const [start, end] of findUnknownValues(blankPublicForms(blankIgnoredText(text)), '')) {
+/** An error that looks something up by its identifier. A parser or a shell can have been given anything. */
+const failedLookup =
+  /\bno such|(?<!: |command )\bnot (?:found|exist|present|an? )|n't (?:find|exist)|\b(?:cannot|not|unable to) (?:find|locate|resolve)|\b(?:unknown|unresolved|missing|duplicate|already|in use|locked|conflict)/i;
+/** What grants access to whoever knows its identifier. */
+const capability = /\b(?:keys?|sessions?|sid|licen[cs]e|invit\w+|nonce|ticket|code|link)\b|hook|:\/\//i;
+/** A member of a numbered series, where a sentence names a place or an actor, as in `on backup01`. */
+const isNumberedHost = (value: string, before: string): boolean =>
+  /^[a-z]+\d{1,3}[a-z]?(?::\d{2,5})?$/.test(value) &&
+  /(?:\b(?:on|at|in|from|by|via|(?<!(?:set|changed) )to) |@)["']?$/.test(before);
+
+/**
+ * Finds the values that are neither words nor numbers, unless the text says what they identify: by a label, or because
+ * its only such value is what a lookup has failed on.
+ */
+export function findOpaqueValues(text: string): Span[] {
+  const spans = [...findUnknownValues(blankPublicForms(blankIgnoredText(text)), '')].flatMap(([start, end]): Span[] => {
     const value = text.slice(start, end).replace(/[.!?]+$/, '');
-    const isPublic = value.split(/[/:]+/).every((part) => isOptionName(part) || isPublicIdentifier(part));
-    if (!isPublic && !isDescriptiveLabel(getLabel(text, start))) yield [start, start + value.length];
-  }
-  for (const { indices } of text.matchAll(passwordInAddress)) if (indices?.[1]) yield indices[1];
+    const isPublic = value.split(/(?:[/:]|%2f)+/i).every((part) => isOptionName(part) || isPublicIdentifier(part));
+    const isNamed = isDescriptiveLabel(getLabel(text, start)) || isNumberedHost(value, getTextBefore(text, start));
+    return isPublic || isNamed ? [] : [[start, start + value.length]];
+  });
+  const [value = '', ...others] = new Set(spans.map((span) => text.slice(...span)));
+  const isIdentifier = others.length === 0 && /^[a-z\d_./-]+$/.test(value);
+  const clause = text.split(/[,;.] /).find((part) => part.includes(value)) ?? '';
+  return isIdentifier && failedLookup.test(clause) && !capability.test(text) && !isAboutCredential(text) ? [] : spans;
 }
 
-const passwordInAddress = /\w(?<!secret|mailto):(?!secret:|\/\/)([^\s:/@]{1,200})@(?!sha256:)[\w(]/dg;
+/** All that precedes the host of a URL, whatever its scheme, and the password in an address that has no scheme. */
+const userInfo = [
+  /:\/\/([^\s/"'?#]{1,400})@(?!sha256:)/dg,
+  /\w(?<!secret|mailto):(?!secret:|\/\/)([^\s:/@]{1,200})@(?!sha256:)[\w(]/dg,
+];
+
+/** Finds the credentials in addresses. A user's name can be a token too. */
+export const findUserInfo = (text: string): Span[] =>
+  userInfo.flatMap((pattern) => [...text.matchAll(pattern)].map(({ indices }): Span => indices?.[1] ?? [0, 0]));
 
 const isPublicIdentifier = (part: string): boolean =>
   part.length <= 200 && (/^(?:\d*|[a-z-]{1,30})$/.test(part) || publicIdentifiers.some((form) => form.test(part)));
@@ -62,7 +87,7 @@ const missingEntry =
 
 /** In a text about a credential, finds the values that nothing shows to be something else. */
 export function* findPossibleCredentials(text: string): Generator<Span> {
-  if (!credentialTopic.test(text)) return;
+  if (!isAboutCredential(text)) return;
   const isName = (value: string, start: number): boolean => {
     const label = getLabel(text, start);
     if (isSelfEvident(value) || /^(?:Secrets?|secrets)$/.test(label) || value.includes('secret:')) return true;
@@ -84,7 +109,8 @@ export function* findPossibleCredentials(text: string): Generator<Span> {
   for (const { 0: token, index } of text.matchAll(bareWord)) {
     const value = token.replace(/[.:?]+$/, '');
     const before = getTextBefore(text, index);
-    if (isSentenceWord(value) && !/^\d+$/.test(value)) continue;
+    const isVerb = /^[a-z]+s [a-z]/.test(text.slice(index, index + 40)) && before.endsWith(' value ');
+    if (isVerb || (isSentenceWord(value) && !/^\d+$/.test(value))) continue;
     if (beforeCredential.test(before) && (!isSelfEvident(value) || /^\d{4,}$/.test(value)))
       yield [index, index + value.length + measurePhrase(text.slice(index + value.length))];
     else if (

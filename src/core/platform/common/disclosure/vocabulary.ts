@@ -3,6 +3,7 @@
 import { isCommonErrorWord } from '../../../../text/text.ts';
 import { classifyName, toSnakeCase } from '../secrets/names.ts';
 import { isSentenceWord } from '../secrets/words.ts';
+import { removeNames } from './names.ts';
 
 const toSet = (words: string): ReadonlySet<string> => new Set(words.split(/\s+/));
 
@@ -27,7 +28,7 @@ const descriptiveLabels = toSet(`level lvl severity logger caller source src com
   kid storage store cache gateway proxy vendor sku product category plan tier variant language lang country platform arch
   os runtime dialect codec compression transport listener sink exporter processor pipeline workflow step check probe
   metric entity record document sequence view procedure trigger extension dependency site network dns cipher outcome
-  helper segment alias claim grant authority backup snapshot symbol enum struct bean
+  named helper segment alias claim grant authority backup snapshot symbol enum struct bean
   current previous next available allowed supported`);
 
 const getLastWord = (label: string): string =>
@@ -56,9 +57,11 @@ export const isMessage = (value: string): boolean =>
         .split('_')
         .some((word) => isCommonErrorWord(word) && !/\d/.test(word));
 
-/** Matches a text that is about a credential, and in which any value can therefore be one. */
-export const credentialTopic: RegExp =
-  /passw|pass_?(?:phrase|code)|\b(?:pwd?|pass|pin|t?otp|psk|seed|mnemonic|hmac|creds?|log ?(?:in|on)|sign[ -]?in|bind|community|sasl|unseal|salt|401|connect (?:using|with))\b|_(?:pass|pwd?|key)\b|secret(?!:)|credential|(?<!unexpected )token|\bauth(?:\b|enticat)|unauthori[sz]ed|(?:api|access|licen[cs]e|master|signing|encryption|private|shared|account|recovery)[ _-]?key|(?:verification|recovery|backup|access|mfa|2fa) code|identified by|\baes\b|decrypt|keystore|signature|cookie|kennwort|wachtwoord|contraseña|senha|mot de passe|пароль|パスワード|密码|密钥|비밀번호/i;
+const credentialTopic =
+  /passw|pass_?(?:phrase|code)|\b(?:pwd?|pass|pin|t?otp|psk|seed|mnemonic|hmac|creds?|log ?(?:in|on)|sign[ -]?in|bind(?!: (?:address|permission|cannot))|community|sasl|unseal|salt|401|connect (?:using|with))\b|_(?:pass|pwd?|key)\b|secret(?!:)|credential|(?<!unexpected )token|\bauth(?:\b|enticat)|unauthori[sz]ed|(?:api|access|licen[cs]e|master|signing|encryption|private|shared|account|recovery)[ _-]?key|(?:verification|recovery|backup|access|mfa|2fa) code|identified by|\baes\b|decrypt|keystore|signature|cookie|kennwort|wachtwoord|contraseña|senha|mot de passe|пароль|パスワード|密码|密钥|비밀번호/i;
+
+/** Whether a text is about a credential, so that any value in it can be one. A word inside a name does not count. */
+export const isAboutCredential = (text: string): boolean => credentialTopic.test(removeNames(text));
 
 const selfEvidentForms = [
   // A switch, a missing value, or what is left of a masked one

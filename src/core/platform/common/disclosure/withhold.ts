@@ -1,6 +1,7 @@
 import { mergeSpans, replaceSpans } from '../../../../text/spans.ts';
+import { findNames } from './names.ts';
 import { findArguments, findFieldValues, findItems } from './payloads.ts';
-import { findOpaqueValues, findPossibleCredentials } from './values.ts';
+import { findOpaqueValues, findPossibleCredentials, findUserInfo } from './values.ts';
 
 const finders = [findFieldValues, findItems, findArguments, findOpaqueValues, findPossibleCredentials];
 
@@ -13,6 +14,10 @@ const finders = [findFieldValues, findItems, findArguments, findOpaqueValues, fi
  * @param line - Redacted text of at most a few thousand characters.
  */
 export function withholdData(line: string): string {
-  const spans = finders.flatMap((find) => [...find(line)]).filter(([start, end]) => start < end);
+  const names = findNames(line);
+  const data = finders
+    .flatMap((find) => [...find(line)])
+    .filter(([start, end]) => !names.some(([from, to]) => from <= start && end <= to));
+  const spans = [...data, ...findUserInfo(line)].filter(([start, end]) => start < end);
   return replaceSpans(line, mergeSpans(spans), () => '…');
 }

@@ -93,7 +93,7 @@ const candidates: readonly SecretPattern[] = [
     /\b(?:(?:api|access|licen[cs]e|subscription|secret)[ _-]?key|token|client secret)(?: (?!id\b|for\b|of\b|request\b)[a-z]{1,12}){0,3}[:=]? ["'(]?([\da-f]{8}(?:-?[\da-f]{4}){3}-?[\da-f]{12,44})\b/dgi,
     () => true,
   ],
-  [/https?:\/\/([^\s"'/:@]{8,400})@/dg, isPasswordLike],
+  [/:\/\/([^\s"'/:@]{8,400})@(?!sha256:)/dg, isPasswordLike],
   [/[?&]code=([\w%.=/+-]{12,})/dg, (value) => !isPlain(value)],
   [
     /\b[A-Z][A-Z\d_]{2,80}(?:=|: )["']?([\w+/-]{12,}={0,2})(?![^\s"'])/dg,

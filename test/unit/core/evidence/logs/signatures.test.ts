@@ -315,3 +315,8 @@ test.each([
 ])('"%s" is not a missing command', (line) => {
   expect(extractLogSignals(line, '2026-03-03T10:00:00.000Z').map(({ kind }) => kind)).not.toContain('command-missing');
 });
+
+test('a URL is not a missing file', () => {
+  const line = 'npm error 404 Not Found - GET https://registry.example.com/@acme%2fui-kit - Not found';
+  expect(extractLogSignals(line, collectedAt).map(({ kind }) => kind)).not.toContain('file-missing');
+});
