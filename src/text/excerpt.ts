@@ -40,6 +40,28 @@ export function shortenAround(text: string, maxLength: number, terms: readonly s
   return joinPieces(text, keepAround(statements, rankFailures(statements), maxLength));
 }
 
+/** Shortens the output of a program around its failures. It also keeps the end, where a program reports its result. */
+export function shortenOutput(text: string, maxLength: number): string {
+  if (text.length <= maxLength) return text.toWellFormed();
+  const endLength = Math.floor(maxLength / 4);
+  const end = text.slice(-endLength).replace(/^[^\n]{0,200}\n(?=.)/, '');
+  return `${shortenAround(text.slice(0, -end.length), maxLength - end.length - 1)}\n${end}`.toWellFormed();
+}
+
+/** Like `shortenAround`, but returns one unbroken part of the text, without ellipses, so that it can be found again. */
+export function selectPassage(text: string, maxLength: number, terms: readonly string[] = []): string {
+  if (text.length <= maxLength) return text;
+  const room = maxLength - 2 * gap.length;
+  const pieces = splitPieces(text, room);
+  const passage = findDensestPassage(pieces, terms, room);
+  const [span = [0, 0]] = keepAround(
+    pieces,
+    passage.length > 0 ? passage : rankFailures(pieces).slice(0, 1),
+    maxLength,
+  );
+  return text.slice(...span).trim();
+}
+
 function splitPieces(text: string, room: number): Piece[] {
   const pieces: Piece[] = [];
   const ends = Array.from(text.matchAll(clauseBreak), (match) => match.index + match[0].length);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { shortenAround } from '../../../src/text/excerpt.ts';
+import { selectPassage, shortenAround, shortenOutput } from '../../../src/text/excerpt.ts';
 
 const quota =
   "(service search) was unable to place a task. Reason: You've reached the limit on the number of vCPUs you can run concurrently. For more information, see the Troubleshooting section of the Amazon ECS Developer Guide.";
@@ -53,4 +53,23 @@ describe('shortenAround', () => {
   it.each(['x', 'see ', 'error: ', ' '])('shortens a long repetition of "%s"', (unit) => {
     expect(shortenAround(unit.repeat(20_000), 200, ['absent']).length).toBeLessThanOrEqual(200);
   });
+});
+
+it("keeps the start, the failure and the end of a program's output", () => {
+  const progress = 'copied a file\n'.repeat(500);
+  const output = shortenOutput(`starting\n${progress}cp: permission denied\n${progress}done`, 1000);
+  expect(output).toMatch(/^starting\n.*cp: permission denied.*\ndone$/s);
+  expect(output.length).toBeLessThanOrEqual(1000);
+});
+
+it.each([
+  [[], 'quota exceeded'],
+  [['replicas'], 'replicas=3'],
+])('selects an unbroken passage for the terms %j', (terms, expected) => {
+  const filler = 'a=1, '.repeat(100);
+  const line = `${filler}replicas=3, ${filler}quota exceeded, ${filler}`;
+  const passage = selectPassage(line, 100, terms);
+  expect(passage).toContain(expected);
+  expect(line).toContain(passage);
+  expect(passage.length).toBeLessThanOrEqual(100);
 });

@@ -43,7 +43,7 @@ export function createAnswerFormat(reads?: {
 function completeAnswer(written: WrittenAnswer, observations: readonly Observation[]): AgentAnswer {
   const { severity, category, summary, likelyFalsePositive = false, title, object, lastingFix, ...rest } = written;
   const { confidence = defaultConfidence, ruledOut = [], objections = [], advice = null } = rest;
-  const statements = rest.statements.map(({ line, text }) => ({ ...quoteLine(line, observations), text }));
+  const statements = rest.statements.map(({ line, text }) => ({ ...quoteLine(line, text, observations), text }));
   const finding = title !== undefined &&
     object !== undefined && {
       ...rest,

@@ -2,19 +2,27 @@ import type { Quotation } from '../../../contracts/diagnosis/evidence.ts';
 import { maxQuoteLength, type Observation, type Statement } from '../../../contracts/llm/investigation.ts';
 import { listLines } from '../../../shared/llm/lines.ts';
 import { normalizeQuote } from '../../../shared/llm/quotes.ts';
+import { selectPassage } from '../../../text/excerpt.ts';
 import { deriveId } from '../../platform/store/hash.ts';
 
 /** A shorter part of a line would match almost any observation. */
 const minQuoteLength = 8;
 
-/** Quotes the line that a model cites. If there is no such line, the result names no observation, and fails {@link checkQuote}. */
-export function quoteLine(id: string, observations: readonly Observation[]): Omit<Statement, 'text'> {
+/**
+ * Quotes the line that a model cites, or the part of a long one that its statement is about. If there is no such line, the
+ * result names no observation, and fails {@link checkQuote}.
+ */
+export function quoteLine(
+  id: string,
+  statement: string,
+  observations: readonly Observation[],
+): Omit<Statement, 'text'> {
+  const terms = statement.match(/[\p{L}\d_-]{5,}/gu) ?? [];
   const [wanted] = /^[A-Z]+\d+/.exec(id.trim().toUpperCase()) ?? [];
   for (const observation of observations) {
     const line = listLines(observation).find((item) => item.id === wanted);
-    const quote = line?.text.trim().slice(0, maxQuoteLength);
-    // The cut may have split a surrogate pair.
-    if (quote) return { observation: observation.id, quote: quote.isWellFormed() ? quote : quote.slice(0, -1) };
+    const quote = line && selectPassage(line.text.trim(), maxQuoteLength, terms);
+    if (quote) return { observation: observation.id, quote };
   }
   return { observation: '', quote: 'none' };
 }

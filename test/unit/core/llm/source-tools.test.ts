@@ -112,7 +112,7 @@ describe('the tools of evidence sources', () => {
     [
       'mcp',
       buildMcpServer({ text: many.map((id) => `${id}: ${secret}`).join('\n'), ...rest }),
-      /the middle of \d+ characters/,
+      /part of \d+ characters/,
     ],
   ])('%s redacts and limits a large result, and says what is missing', async (name, source, omitted) => {
     const result = await call(name, source);

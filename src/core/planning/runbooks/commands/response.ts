@@ -1,6 +1,7 @@
 import type { Json } from '../../../../contracts/common/json.ts';
 import type { ConnectorResponse } from '../../../../contracts/connectors/request.ts';
 import type { RunbookStep } from '../../../../contracts/runbooks/definition.ts';
+import { shortenOutput } from '../../../../text/excerpt.ts';
 import { normalizeLine, sanitizeText } from '../../../../text/text.ts';
 import { parseUntrustedJson } from '../../../platform/common/parse-json.ts';
 import { redactJson, redactText } from '../../../platform/common/redaction.ts';
@@ -102,13 +103,8 @@ function parseJson(text: string): Json {
   return 'value' in parsed ? (parsed.value as Json) : null;
 }
 
-/** Redacts output and keeps its start and end. Redaction comes first, because a cut could hide what marks a secret. */
-function formatLog(output: string): string {
-  const text = redactText(sanitizeText(output));
-  if (text.length <= maxLogLength) return text.toWellFormed();
-  const half = maxLogLength / 2;
-  return `${text.slice(0, half)}\n[${text.length - maxLogLength} characters omitted]\n${text.slice(-half)}`.toWellFormed();
-}
+/** Redacts output and shortens it. Redaction comes first, because a cut could hide what marks a secret. */
+const formatLog = (output: string): string => shortenOutput(redactText(sanitizeText(output)), maxLogLength);
 
 /** Each update redacts all output so far. These bound that work and the number of writes. */
 const liveBudget = 2_000_000;

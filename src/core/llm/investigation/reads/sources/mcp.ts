@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import { Json, parseJson } from '../../../../../contracts/common/json.ts';
 import { maxQuoteLength } from '../../../../../contracts/llm/investigation.ts';
+import { shortenOutput } from '../../../../../text/excerpt.ts';
 import { normalizeLine, sanitizeText, truncateText } from '../../../../../text/text.ts';
 import { asRecord } from '../../../../evidence/state/parse.ts';
 import { maskJson, maskText } from '../../../../platform/common/masking.ts';
@@ -96,21 +97,16 @@ async function callTool(context: ToolContext, server: Server, name: string, inpu
   });
 }
 
-/** Redacts a tool's output, removes the indentation of JSON, and keeps both ends of a long one. */
+/** Redacts a tool's output, removes the indentation of JSON, and shortens a long one around its failures. */
 function condenseOutput(output: string): string {
   const half = maxScannedLength / 2;
   const compact = compactJson(output);
   const scanned = compact.length > maxScannedLength ? `${compact.slice(0, half)}\n${compact.slice(-half)}` : compact;
-  // Only the start of a cited line is quoted, so each element of a long list gets a line.
+  // Only part of a long cited line is quoted, so each element of a long list gets a line.
   const masked = maskText(sanitizeText(scanned)).trim();
   const text = masked.length > maxQuoteLength ? masked.replaceAll('},{', '},\n{') : masked;
   if (text.length <= maxObservationLength) return text;
-  const tail = maxObservationLength / 4;
-  return [
-    `Incomplete: the middle of ${compact.length} characters is left out. Ask for less.`,
-    truncateText(text, maxObservationLength - tail),
-    text.slice(-tail),
-  ].join('\n');
+  return `Incomplete: this is part of ${compact.length} characters. Ask for less.\n${shortenOutput(text, maxObservationLength)}`;
 }
 
 function compactJson(text: string): string {
