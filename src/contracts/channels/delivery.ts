@@ -4,12 +4,15 @@ import { Instant } from '../common/time.ts';
 import type { IncidentStatus } from '../incidents/lifecycle.ts';
 import type { ApprovalStatus } from '../remediation/remediation.ts';
 import { ChannelEvent } from './channel.ts';
+import { News } from './news.ts';
 
 /** Something that happened to an incident. Its message is built from the stored state when it is sent. */
 export const Notification = z.strictObject({
   id: z.string(),
   event: z.enum([...ChannelEvent.options, 'investigating', 'approval_updated', 'incident_updated', 'answer']),
   at: Instant,
+  news: News.optional(),
+  /** Why a fix from an `answer` was refused, or the update that an earlier version has queued. */
   text: z.string().optional(),
   approvalRequest: z.string().optional(),
   pullRequest: z.string().optional(),

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { DeliverySource } from '../alerts/alert.ts';
+import { News } from '../channels/news.ts';
 import { Json } from '../common/json.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
@@ -140,7 +141,7 @@ export const OutboxRow = z.discriminatedUnion('kind', [
     alsoFor: IncidentEmailEvent.exclude(['assigned']).optional(),
     /** The address of a pull request in a connected repository. The email links to it instead of the incident. */
     pullRequest: z.string().optional(),
-    message: z.string(),
+    news: News.optional(),
     /** `participants` are the assignee and the users who were asked about a plan, or who approved one. */
     audience: z.enum(['approvers', 'participants', 'assignee']),
     /** Limits the audience to these users. */

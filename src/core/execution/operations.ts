@@ -238,16 +238,12 @@ export async function cancelOperation(
   return (await requireRecord(store, operation)).value;
 }
 
-function queueNotice(
-  { proposal: { tenant, incident } }: Operation,
-  { id, message, output }: OperationRecord,
-  at: Instant,
-) {
+function queueNotice({ proposal: { tenant, incident } }: Operation, { id, output }: OperationRecord, at: Instant) {
   const pullRequest = getPullRequestUrl(output);
   return queueAnnouncement({ tenant, id: incident }, id, {
     at,
     event: 'action_required',
-    message,
+    news: { type: 'operation', operation: id },
     audience: 'approvers',
     ...(pullRequest && { pullRequest }),
   });

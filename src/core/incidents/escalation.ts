@@ -25,9 +25,6 @@ export interface Escalation {
   waitEndsAt?: Incident['waitEndsAt'];
 }
 
-const flappingNotice =
-  'An alert keeps resolving and firing again. You will hear of it if it lasts much longer than usual or anything changes, and otherwise less and less often.';
-
 type NewIncident = Omit<Incident, 'status' | 'reasons'>;
 type Notified = NonNullable<Incident['notified']>;
 
@@ -68,7 +65,7 @@ export function buildEscalation(
     audience: 'approvers',
     ...(!isNew && { users: [] }),
     ...(isUpdate && { isUpdate }),
-    ...(incident.flapping && { message: flappingNotice }),
+    ...(incident.flapping && { news: { type: 'flapping' } }),
     ...(actor.kind === 'user' && { except: actor.id }),
   });
   const detail = { status, reason: describeReasons(next) };
@@ -133,7 +130,7 @@ export function buildNoActionNotice(
     audience: 'approvers',
     ...(notified.severity === 'critical' && {
       alsoFor: 'escalated',
-      message: 'This incident is critical and its alert has not resolved, so check that you agree.',
+      news: { type: 'critical_no_action' },
     }),
   });
   return {

@@ -22,7 +22,7 @@ export async function buildWaitForKey(
     at: now,
     event: 'action_required',
     audience: 'approvers',
-    message: 'The plan waits, because the key that signs approvals is unavailable. It continues once the key is back.',
+    news: { type: 'key_missing' },
   });
   // During a rollback, the reason says why the plan is rolled back.
   const update = { keyMissingSince: now, ...(step !== 'roll-back' && { reason: `waiting, because ${message}` }) };

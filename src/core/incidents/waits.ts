@@ -5,7 +5,7 @@ import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { OperationRecord, Remediation } from '../../contracts/remediation/remediation.ts';
 import { getPullRequestUrl, isReadPlan } from '../../contracts/remediation/step.ts';
 import type { AnyRequest } from '../../shared/remediation/request.ts';
-import { formatUtcMinute } from '../../views/common/time.ts';
+import { describeOverdueWait } from '../../views/incidents/news.ts';
 import { getWatchDelay } from '../approvals/follow-ups.ts';
 import { isOpen } from '../approvals/requests.ts';
 import { toRequestFields } from '../approvals/views.ts';
@@ -101,8 +101,9 @@ async function remindIfOverdue(store: Store, incident: string, { tenant, now }: 
     const since =
       kind === 'plan_approval' || kind === 'suggestion' ? await findWaitStart(store, requests, openedAt) : openedAt;
     if (secondsBetween(since, now) < maxUnansweredSeconds) continue;
-    const message = `This critical incident has waited for a human since ${formatUtcMinute(since)}: ${task}`;
-    const content = { at: now, event: 'reminder', alsoFor: 'escalated', audience: 'approvers', message } as const;
+    const message = describeOverdueWait(since, task);
+    const news = { type: 'overdue', wait: id, since } as const;
+    const content = { at: now, event: 'reminder', alsoFor: 'escalated', audience: 'approvers', news } as const;
     await commit(store, toReminderScope({ tenant, incident, id }), async () => ({
       output: null,
       // Approvers already have an email about it.

@@ -23,7 +23,7 @@ import type { DispatchResult } from './dispatch.ts';
 import { formatTopic, renderIncidentEmail } from './email.ts';
 import { leaseRow, maxConsecutiveFailures, recordDelay } from './email-retries.ts';
 import { openEmailThread } from './email-thread.ts';
-import { describeReminder, isObsolete } from './news.ts';
+import { describeUpdate, isObsolete } from './news.ts';
 import type { Recipient } from './recipients.ts';
 import type { EmailPorts } from './send.ts';
 
@@ -98,7 +98,7 @@ async function buildEmail(ports: EmailPorts, row: Announcement, incident: Incide
   const header = describeHeader(incident, overview);
   const thread = await openEmailThread(store, incident, formatTopic(header));
   const context = { incident, overview, header, topic: thread.topic, at: clock.now() };
-  const message = row.message || describeReminder(row, snapshot, context.at);
+  const message = describeUpdate(row, snapshot, context.at);
   return { ...renderIncidentEmail(context, { ...row, message }, site.getConfig().url), thread: thread.id };
 }
 

@@ -4,20 +4,22 @@ import type { Notification } from '../../contracts/channels/delivery.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import { formatDuration } from '../../views/common/time.ts';
+import { describeNews } from '../../views/incidents/news.ts';
 import { isOpen } from '../approvals/requests.ts';
 import type { Announcement } from '../platform/store/outbox.ts';
 import type { IncidentSnapshot } from './channels/message.ts';
 
-type News = Pick<Notification | Announcement, 'event' | 'approvalRequest' | 'pullRequest'>;
+type Notice = Pick<Notification | Announcement, 'event' | 'approvalRequest' | 'pullRequest' | 'news'>;
 
 /** Whether a notification repeats that an incident waits for a user. */
-export const isReminder = ({ event }: News): boolean => event === 'reminder' || event === 'approval_escalated';
+export const isReminder = ({ event }: Notice): boolean => event === 'reminder' || event === 'approval_escalated';
 
 /** Whether a notification asks for something that is no longer needed. Another one reports the result. */
-export function isObsolete(news: News, { incident, requests, waits }: IncidentSnapshot): boolean {
-  const { event, approvalRequest, pullRequest } = news;
+export function isObsolete(notice: Notice, { incident, requests, waits, temporaryChanges }: IncidentSnapshot): boolean {
+  const { event, approvalRequest, pullRequest, news } = notice;
+  if (news?.type === 'temporary_change') return !temporaryChanges.some(({ id, end }) => id === news.change && !end);
   const request = requests.find(({ id }) => id === approvalRequest);
-  if (isReminder(news)) return request ? !isOpen(request) : waits.length === 0;
+  if (isReminder(notice)) return request ? !isOpen(request) : waits.length === 0;
   if (event === 'approval_requested') return request?.status === 'superseded' || request?.status === 'withdrawn';
   if (event === 'review') return incident.review === undefined;
   // A final step can fail after its incident has ended, and then still needs a user.
@@ -25,10 +27,11 @@ export function isObsolete(news: News, { incident, requests, waits }: IncidentSn
   return needsOpenIncident && hasEnded(incident.status);
 }
 
-/** Says what the request of a reminder still needs. Empty for any other notification. */
-export function describeReminder(news: News, { requests }: IncidentSnapshot, now: Instant): string {
-  const request = requests.find(({ id }) => id === news.approvalRequest);
-  if (!isReminder(news) || request === undefined || !isOpen(request)) return '';
+/** Words the news of a notification, or says what the request of a reminder still needs. It can be empty. */
+export function describeUpdate(notice: Notice, snapshot: IncidentSnapshot, now: Instant): string {
+  if (notice.news) return describeNews(notice.news, snapshot) ?? '';
+  const request = snapshot.requests.find(({ id }) => id === notice.approvalRequest);
+  if (!isReminder(notice) || request === undefined || !isOpen(request)) return '';
   const votes =
     request.kind === 'user_steps'
       ? 'not been run'

@@ -97,7 +97,7 @@ async function evaluate(ports: StepPorts<typeof id>, input: RemediationInput): P
   const announcement = queueAnnouncement(context.incident.value, context.proposal.value.id, {
     at: now,
     event: 'auto_approved',
-    message: `"${context.proposal.value.plan.title}" runs without approval.`,
+    news: { type: 'auto_approved', title: context.proposal.value.plan.title },
     audience: 'approvers',
   });
   // After a refused edit, the previous plan is proposed again.

@@ -62,8 +62,8 @@ export const runFinalSteps = defineStep({
 
 /** The receipt keeps a later ending of the incident from reporting the same step again. */
 function reportFailure({ store }: StepPorts<typeof id>, { tenant, incident, now }: StepInput, record: OperationRecord) {
-  const message = `The step "${record.title}" did not succeed, and is not repeated. Check it and any steps after it.`;
-  const content = { at: now, event: 'action_required', audience: 'approvers', message } as const;
+  const news = { type: 'final_step_failed', title: record.title } as const;
+  const content = { at: now, event: 'action_required', audience: 'approvers', news } as const;
   return commit(store, { tenant, incident, receipt: `${id}#${record.id}` }, async () => ({
     output: null,
     writes: [queueAnnouncement({ tenant, id: incident }, record.id, content)],

@@ -1,6 +1,5 @@
 import { addSeconds } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { describeReasons } from '../../views/incidents/status-reason.ts';
 import { triageAlerts } from '../alerts/triage/triage.ts';
 import { isLikelyToRefire } from '../incidents/status.ts';
 import { requireInvestigatedIncident, withChanges } from '../incidents/transitions.ts';
@@ -77,7 +76,7 @@ async function requestReview(
     queueAnnouncement(stored.value, stored.rev, {
       at: input.now,
       event: 'review',
-      message: describeReasons(next),
+      news: { type: 'review_pending' },
       audience: 'approvers',
     }),
     queueFollowUp('summarize', { tenant: input.tenant, incident: input.incident, at: input.now }, input.execution),

@@ -1,9 +1,6 @@
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { TemporaryChange } from '../../contracts/remediation/temporary-change.ts';
 import { canAccessProject } from '../../contracts/tenancy/project.ts';
-import { formatResource } from '../../views/common/resource.ts';
-import { formatUtcMinute } from '../../views/common/time.ts';
-import { describeFields, describeReason } from '../../views/remediation/temporary-change.ts';
 import { canApprove } from '../approvals/approvers.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { commit } from '../platform/store/commit.ts';
@@ -14,7 +11,6 @@ import { schemas, updateItem } from '../platform/store/schemas.ts';
 import { buildEntry, type Origin, type TemporaryRef } from './records.ts';
 
 const maxIntervalDays = 30;
-const maxNamedFields = 3;
 
 /** Returns the time of the next reminder. The first comes after a day, and each doubles the interval. */
 export const scheduleReminder = (now: Instant, sent: number): Instant =>
@@ -28,16 +24,12 @@ export async function canOwn(store: Store, { tenant, project }: TemporaryChange,
 
 /** Builds the notification that a change is still in place. Without an owner, it goes to all approvers. */
 export function queueReminder(change: TemporaryChange, owner: string | undefined, { at, actor }: Origin): Write {
-  const { tenant, incident, id, resource, since } = change;
-  const message = [
-    `${formatResource(resource)} has had a temporary change since ${formatUtcMinute(since)}:`,
-    `${describeFields(change).slice(0, maxNamedFields).join(', ')}.`,
-    describeReason(change),
-    owner === undefined ? 'Nobody owns it.' : `Its owner is ${owner}.`,
-    'In the incident, you can undo it, accept it or postpone this reminder.',
-  ].join(' ');
+  const { tenant, incident, id } = change;
   return queueAnnouncement({ tenant, id: incident }, `${id} ${owner}`, {
-    ...{ at, event: 'temporary_change', audience: 'approvers', message },
+    at,
+    event: 'temporary_change',
+    audience: 'approvers',
+    news: { type: 'temporary_change', change: id, ...(owner !== undefined && { owner }) },
     ...(owner !== undefined && { users: [owner] }),
     ...(actor.kind === 'user' && { except: actor.id }),
   });

@@ -73,7 +73,7 @@ export async function takeSteps(
       writes: [
         checkUnchanged(approver),
         updateItem(schemas.userStepRequest, stored, next),
-        ...announceOverride(stored, user, `will run "${proposal.plan.title}"`, now),
+        ...announceOverride(stored, user, { title: proposal.plan.title, hasRun: false }, now),
       ],
       log: [
         {
@@ -126,7 +126,7 @@ export async function reportSteps(
       writes: [
         checkUnchanged(approver),
         updateItem(schemas.userStepRequest, stored, next),
-        ...announceOverride(stored, user, `has run "${proposal.plan.title}"`, now),
+        ...announceOverride(stored, user, { title: proposal.plan.title, hasRun: true }, now),
         ...(isSuggestion(next) ? [await markAsRunning(store, next)] : []),
         await queueCallback(store, next, now),
         ...(await queueFollowUpEmails(store, next, now, 'ended')),
@@ -207,13 +207,13 @@ async function loadUserSteps(store: Store, user: Principal, name: string) {
 function announceOverride(
   { value, rev }: Stored<UserStepRequest>,
   user: Principal,
-  deed: string,
+  deed: { title: string; hasRun: boolean },
   at: Instant,
 ): Write[] {
   const objections = listUnacknowledged(value, user.id);
   if (objections.length === 0) return [];
-  const message = `${user.id} ${deed}, although the policy objects. ${objections.join(' ')}`;
-  const content = { at, event: 'policy_overridden', message, audience: 'approvers', except: user.id } as const;
+  const news = { type: 'policy_overridden' as const, user: user.id, ...deed, objections };
+  const content = { at, event: 'policy_overridden', news, audience: 'approvers', except: user.id } as const;
   return [queueAnnouncement({ tenant: value.tenant, id: value.incident }, `${value.id} ${rev}`, content)];
 }
 

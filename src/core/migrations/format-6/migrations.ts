@@ -1,6 +1,7 @@
 import type { Migration } from '../migration.ts';
 import { migrateConversations } from './conversation.ts';
 import { migrateFlapping } from './flapping.ts';
+import { migrateNews } from './news.ts';
 import { migratePolicy } from './policy.ts';
 import { migratePrices } from './prices.ts';
 import { migrateStatusReasons } from './status-reasons.ts';
@@ -18,4 +19,5 @@ export const fromFormat6: readonly Migration[] = [
   migrateConversations,
   migrateWorkflows,
   migrateStatusReasons,
+  migrateNews,
 ];

@@ -19,7 +19,7 @@ import { deriveId, hashJson } from '../../platform/store/hash.ts';
 import { keys, prefixes, threadPartition } from '../../platform/store/keys.ts';
 import { loadItem, loadItems } from '../../platform/store/read.ts';
 import { createItem, deleteItem, schemas, updateItem, upsertItem } from '../../platform/store/schemas.ts';
-import { describeReminder, isObsolete, isReminder } from '../news.ts';
+import { describeUpdate, isObsolete, isReminder } from '../news.ts';
 import { listChannels, loadHealth, recordSuccess, updateHealth } from './channels.ts';
 import {
   buildMessage,
@@ -140,12 +140,13 @@ function findUpdate(thread: ChannelThread, snapshot: IncidentSnapshot, at: strin
   return thread.incidentDigest === digestIncident(snapshot) ? undefined : { ...common, event: 'incident_updated' };
 }
 
-/** A reminder or escalation includes the whole request only for a channel that has not received it. */
+/** Words the next notification. A reminder or escalation includes the whole request only for a channel that has not received it. */
 function selectNext(thread: ChannelThread, snapshot: IncidentSnapshot, now: string): Notification | undefined {
   const [next] = thread.pending;
-  if (next === undefined || !isReminder(next)) return next;
-  const reminder = { ...next, text: next.text || describeReminder(next, snapshot, now) };
-  return (next.approvalRequest ?? '') in thread.requestDigests ? { ...reminder, approvalRequest: undefined } : reminder;
+  if (next === undefined) return undefined;
+  const worded = { ...next, text: next.text || describeUpdate(next, snapshot, now) || undefined };
+  const isRepeated = isReminder(next) && (next.approvalRequest ?? '') in thread.requestDigests;
+  return isRepeated ? { ...worded, approvalRequest: undefined } : worded;
 }
 
 const removePending = (thread: ChannelThread, notification: Notification): ChannelThread => ({

@@ -3,7 +3,9 @@ import type { Channel } from '../../../contracts/channels/channel.ts';
 import type { ChannelMessage, Notification } from '../../../contracts/channels/delivery.ts';
 import type { Header } from '../../../contracts/incidents/header.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
+import type { OperationRecord } from '../../../contracts/remediation/remediation.ts';
 import { getAnswer } from '../../../contracts/remediation/remediation.ts';
+import type { TemporaryChange } from '../../../contracts/remediation/temporary-change.ts';
 import type { AnyRequest } from '../../../shared/remediation/request.ts';
 import { shortenAround } from '../../../text/excerpt.ts';
 import { sanitizeLine, sanitizeText, truncateText } from '../../../text/text.ts';
@@ -22,6 +24,7 @@ import { safetyLevelLabels } from '../../../views/remediation/safety.ts';
 import { formatSchedule } from '../../../views/remediation/timing.ts';
 import { listApprovers, selectPlanApprovers } from '../../approvals/approvers.ts';
 import { isOpen, requireProposal } from '../../approvals/requests.ts';
+import { loadIncidentOperations } from '../../execution/operation-records.ts';
 import { loadApprovalWithHeader } from '../../incidents/approval-details.ts';
 import { loadOverview } from '../../incidents/details.ts';
 import { loadQuestion, toQuestion } from '../../incidents/questions/store.ts';
@@ -29,18 +32,20 @@ import { loadWaits, type Wait } from '../../incidents/waits.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Store } from '../../platform/ports/storage.ts';
-import { keys } from '../../platform/store/keys.ts';
-import { requireItem } from '../../platform/store/read.ts';
+import { incidentPartition, keys, prefixes } from '../../platform/store/keys.ts';
+import { loadItems, requireItem } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
 import { describeIncidentMessage, describeRequestMessage } from '../content.ts';
 import templates from '../email-templates.json' with { type: 'json' };
 import { maxLongLength, sanitize, sanitizeLines, sanitizeVerbatim } from '../sanitize.ts';
 
-/** An incident and its approval requests, as they are now. */
+/** An incident and the records that messages refer to, as they are now. */
 export interface IncidentSnapshot {
   incident: Incident;
   requests: AnyRequest[];
   waits: Wait[];
+  operations: OperationRecord[];
+  temporaryChanges: TemporaryChange[];
 }
 /** Values by label, as one line or several. Empty values are not shown. */
 type Facts = Record<string, string | readonly string[] | undefined>;
@@ -68,7 +73,15 @@ export async function loadSnapshot(
   { tenant, incident }: { tenant: string; incident: string },
 ): Promise<IncidentSnapshot> {
   const stored = await requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`);
-  return { incident: stored.value, ...(await loadWaits(store, stored.value)) };
+  const operations = await loadIncidentOperations(store, tenant, incident);
+  const pk = incidentPartition(tenant, incident);
+  const changes = await loadItems(store, schemas.temporaryChange, pk, prefixes.temporaryChange);
+  return {
+    incident: stored.value,
+    ...(await loadWaits(store, stored.value)),
+    operations: operations.map(({ value }) => value),
+    temporaryChanges: changes.map(({ value }) => value),
+  };
 }
 
 /** Returns the part of an incident's state that channels receive. */

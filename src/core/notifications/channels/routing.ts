@@ -11,7 +11,6 @@ import { deriveId } from '../../platform/store/hash.ts';
 import { channelPartition, indexes, threadPartition } from '../../platform/store/keys.ts';
 import { parseList } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
-import { sanitizeLong } from '../sanitize.ts';
 import { listChannels } from './channels.ts';
 import { getRoutingFacts, isBeingInvestigated, isInChannelProjects } from './message.ts';
 
@@ -73,13 +72,13 @@ function toJob(row: NotificationRow): ChannelJob | undefined {
       notification: { id, at, event: 'approval_requested', approvalRequest: row.approvalRequest },
     };
   if (row.event === 'assigned') return undefined;
-  const { event, alsoFor, isUpdate, message, pullRequest, approvalRequest, channels } = row;
+  const { event, alsoFor, isUpdate, news, pullRequest, approvalRequest, channels } = row;
   return {
     tenant,
     incident,
     alsoFor,
     channels,
-    notification: { id, at, event, text: sanitizeLong(message), pullRequest, approvalRequest, isUpdate },
+    notification: { id, at, event, news, pullRequest, approvalRequest, isUpdate },
   };
 }
 

@@ -14,15 +14,11 @@ export type Announcement = Extract<OutboxRow, { kind: 'announce' }>;
  * Builds the outbox row that notifies users of a change to an incident.
  *
  * @param key - Distinguishes announcements of the same event at the same time.
- * @param content - `message` is what the notification says besides the incident's overview.
  */
 export function queueAnnouncement(
   { tenant, id: incident }: Pick<Incident, 'tenant' | 'id'>,
   key: string | number,
-  {
-    message = '',
-    ...content
-  }: Pick<
+  content: Pick<
     Announcement,
     | 'at'
     | 'event'
@@ -34,7 +30,8 @@ export function queueAnnouncement(
     | 'except'
     | 'pullRequest'
     | 'approvalRequest'
-  > & { message?: string | undefined },
+    | 'news'
+  >,
 ): Write {
   const id = deriveId(incident, 'announce', content.event, content.at, key);
   const row: Announcement = {
@@ -43,7 +40,6 @@ export function queueAnnouncement(
     tenant,
     incident,
     ...content,
-    message,
     attempts: 0,
     sent: [],
     refused: [],

@@ -1,6 +1,6 @@
 // @module-tag slow
 import { expect, test } from 'vitest';
-import { addChannel, listButtons, setUpSlack } from '../../../support/server/channels.ts';
+import { addChannel, listButtons, setUpSlack, startReceiver } from '../../../support/server/channels.ts';
 import { sendLastLine } from '../../../support/server/crash-messages.ts';
 import { buildAlertmanagerPayload, startTestServer } from '../../../support/server/http.ts';
 import { findPendingApproval, siteUrl } from '../../../support/server/test-server.ts';
@@ -39,6 +39,22 @@ test('a channel that refuses a message for its size gets a shorter one with the 
     for (const part of ['is shortened', `${siteUrl}/incidents/${incident}`]) expect(sent, path).toContain(part);
     expect(sent, path).not.toContain('approved');
   }
+});
+
+test('PagerDuty gets one page with the link if it refuses the whole alert', async () => {
+  const server = await startTestServer({ usersWithEmail: [] });
+  const pager = await startReceiver();
+  await addChannel(server, 'pd', 'key', { type: 'pagerduty', url: `${pager.url}/pd`, events: ['approval_requested'] });
+  pager.reply.maxLength = 650;
+  const { incident } = await server.openApprovalRequest();
+  await server.drain();
+  expect(pager.bodies('/pd')).toMatchObject([
+    {
+      event_action: 'trigger',
+      links: [{ href: `${siteUrl}/incidents/${incident}` }],
+      payload: { custom_details: { Note: expect.stringContaining('is shortened') } },
+    },
+  ]);
 });
 
 test.for([

@@ -11,6 +11,7 @@ import { recordDemoChanges } from '../../../../src/runtime/local/demo/run.ts';
 import { createLocalLlm } from '../../../../src/runtime/local/llm.ts';
 import { listRisks } from '../../../../src/views/decision/risks.ts';
 import { shortenIncidentId } from '../../../../src/views/incidents/overview.ts';
+import { setUpSlack } from '../../../support/server/channels.ts';
 import { startApi, startRunbookServer } from '../../../support/server/executions.ts';
 import { expectProblem, type HttpTestServer } from '../../../support/server/http.ts';
 import { startValidModel } from '../../../support/server/reasoning.ts';
@@ -106,6 +107,21 @@ describe('a stopgap', () => {
       'ended by ada',
     ]);
     expectProblem(await command(server, change, { command: 'accept' }), 409, 'Conflict');
+  });
+
+  test('gets no late reminder in Slack once it has ended', async () => {
+    const { server, change } = await startWithStopgap();
+    const slack = await setUpSlack(server, { events: ['temporary_change'] });
+    slack.reply.status = 503;
+    await command(server, change, { command: 'assign', user: 'bob' });
+    await server.drain();
+    expect(slack.received.at(-1)?.body.blocks).toContain('Its owner is bob');
+    await command(server, change, { command: 'accept' });
+    slack.reply.status = 200;
+    await pass(server, 3600);
+    expect(slack.received.filter(({ status, body }) => status === 200 && /temporary/i.test(body.blocks ?? ''))).toEqual(
+      [],
+    );
   });
 
   test('refuses impossible commands, and is hidden from other projects and tenants', async () => {
