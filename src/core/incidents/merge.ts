@@ -10,7 +10,8 @@ import { formatCount } from '../../text/text.ts';
 import { getStatusName, incidentLabels } from '../../views/incidents/lifecycle.ts';
 import { describeReasons } from '../../views/incidents/status-reason.ts';
 import { markDirty, markGuessedAlerts, maxAlertsPerTransaction, takeAlertBatch } from '../alerts/incoming.ts';
-import { carryRejections } from '../learning/rejections.ts';
+import { carryRejections, loadRejectedFixes } from '../learning/rejections.ts';
+import { findRepeat } from '../learning/spent-fixes.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { buildLogWrites, commit } from '../platform/store/commit.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
@@ -18,7 +19,14 @@ import { queueReconciliation } from '../platform/store/outbox.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { createItem, deleteItem, parseItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { updateEscalationMarker } from './escalation.ts';
-import { buildCancellation, requireIncident } from './transitions.ts';
+import { isExecuting } from './status.ts';
+import {
+  buildCancellation,
+  buildReinvestigation,
+  loadRemediations,
+  requireIncident,
+  withChanges,
+} from './transitions.ts';
 
 /** A request to move alerts from the incident `source` to the incident `target`. */
 export interface AlertMove {
@@ -129,12 +137,27 @@ async function buildMergeWrites(store: Store, merge: Merge, { source, target }: 
   const { tenant, now } = merge;
   const reasons: StatusReason[] = [{ type: 'merged', into: merge.target, basis: merge.reason }];
   const reason = describeReasons({ ...source.value, reasons });
-  const cancelled = await buildCancellation(store, source.value, reason, { at: now, actor: merge.actor });
+  const origin = { at: now, actor: merge.actor };
+  const cancelled = await buildCancellation(store, source.value, reason, origin);
   const active = await loadItem(store, schemas.active, keys.active(tenant, merge.source));
   // A user can merge incidents with different causes, so the moved alerts count as new.
   const isManual = merge.actor.kind === 'user';
   // That nothing needs doing was concluded without the moved alerts, so they are new to such an incident too.
   const isNew = isManual || merge.isIncomplete || getStatusName(target.value) === 'no_action';
+  const merged = withChanges(target, {
+    ...(isNew && { ...markDirty(target.value), lastAlertAt: now }),
+    ...(isManual && { hasUserAlerts: true }),
+    ...(source.value.hasGuessedAlerts && { hasGuessedAlerts: true }),
+    comments: copyComments(source.value, target.value.comments),
+    rejectionsFrom: await carryRejections(store, source.value, target.value),
+    title: merge.title ?? target.value.title,
+    triage: raiseSeverity(target.value.triage, source.value.triage?.severity),
+    updatedAt: now,
+  });
+  const updated = (await awaitsRejectedFix(store, { source, target }))
+    ? await buildReinvestigation(store, merged, { reason: 'its fix was rejected on a merged incident' }, origin)
+    : { writes: [updateItem(schemas.incident, target, merged.value)], log: [] };
+  const detail = { message: `${merge.source} was ${reason}` };
   return [
     updateItem(schemas.incident, source, {
       ...source.value,
@@ -150,18 +173,25 @@ async function buildMergeWrites(store: Store, merge: Merge, { source, target }: 
     ...(await updateEscalationMarker(store, source.value, 'closed', now)),
     ...cancelled.writes,
     ...(isNew ? [await queueReconciliation(store, { tenant, incident: merge.target, now })] : []),
-    updateItem(schemas.incident, target, {
-      ...(isNew ? { ...markDirty(target.value), lastAlertAt: now } : target.value),
-      ...(isManual && { hasUserAlerts: true }),
-      ...(source.value.hasGuessedAlerts && { hasGuessedAlerts: true }),
-      comments: copyComments(source.value, target.value.comments),
-      rejectionsFrom: await carryRejections(store, source.value, target.value),
-      title: merge.title ?? target.value.title,
-      triage: raiseSeverity(target.value.triage, source.value.triage?.severity),
-      updatedAt: now,
-    }),
-    ...(await logInBoth(store, merge, 'incident_merged', { message: `${merge.source} was ${reason}` }, cancelled.log)),
+    ...updated.writes,
+    ...(await logInBoth(store, merge, 'incident_merged', detail, { source: cancelled.log, target: updated.log })),
   ];
+}
+
+/** Whether the target is about to run a fix that an approver has rejected on the source. */
+async function awaitsRejectedFix(store: Store, { source, target }: IncidentPair): Promise<boolean> {
+  const { tenant, id } = target.value;
+  const rejected = (await loadRejectedFixes(store, source.value))
+    .filter(({ rejection }) => rejection.incident !== id)
+    .flatMap(({ plans }) => plans.map((plan) => ({ plan, result: 'rejected' as const })));
+  if (rejected.length === 0) return false;
+  const remediations = (await loadRemediations(store, target.value)).map(({ value }) => value);
+  if (remediations.some(isExecuting)) return false;
+  for (const { proposal } of remediations.filter(({ status }) => status !== 'ended')) {
+    const stored = await loadItem(store, schemas.proposal, keys.proposal(tenant, id, proposal));
+    if (stored && findRepeat(stored.value.plan, rejected) !== undefined) return true;
+  }
+  return false;
 }
 
 /** Returns the triage with at least the given severity. */
@@ -174,11 +204,11 @@ export async function logInBoth(
   { tenant, source, target, actor, now }: AlertMove,
   event: AuditEntryDraft['event'],
   detail: AuditEntryDraft['detail'],
-  sourceEntries: readonly AuditEntryDraft[] = [],
+  others: { source?: readonly AuditEntryDraft[]; target?: readonly AuditEntryDraft[] } = {},
 ): Promise<Write[]> {
   const entry = { at: now, actor, event, subject: source, detail: { source, target, ...detail } };
   return [
-    ...(await buildLogWrites(store, { tenant, incident: source }, [...sourceEntries, entry])),
-    ...(await buildLogWrites(store, { tenant, incident: target }, [entry])),
+    ...(await buildLogWrites(store, { tenant, incident: source }, [...(others.source ?? []), entry])),
+    ...(await buildLogWrites(store, { tenant, incident: target }, [entry, ...(others.target ?? [])])),
   ];
 }

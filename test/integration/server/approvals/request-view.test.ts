@@ -120,6 +120,23 @@ test('the incident that takes over the alerts of a merge does not offer their re
   expect(overview.done[0]).toMatch(/was rejected on incident .* by ada: It leaks/);
 });
 
+test('a merge withdraws the pending plan whose fix was rejected on the other incident', async () => {
+  const server = await startLifecycleServer();
+  await server.fire(cart);
+  await server.fire({ ...cart, alertname: 'ReplicasMismatch' });
+  const first = await server.until('a request', () => findPendingApproval(server));
+  const show = (id: string) => get<IncidentDetails>(server, `incidents/${id}`);
+  const { body } = await server.command(first.incident, 'split', {
+    alerts: [(await show(first.incident)).alerts[0]?.id],
+  });
+  const target = String(body.id);
+  await server.until('a second request', async () => (await show(target)).approvalRequests[0]);
+  await server.decide(first, { as: 'ada', body: { verdict: 'rejected', planHash: first.planHash } });
+  await server.command(first.incident, 'merge', { into: target });
+  const { proposals, rejections } = await show(target);
+  expect(proposals[0]).toMatchObject({ status: 'withdrawn', plan: { title: rejections?.[0]?.title } });
+});
+
 test('a split keeps a rejection', async () => {
   const server = await startLifecycleServer();
   await server.fire(cart);
