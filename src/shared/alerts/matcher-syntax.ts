@@ -13,6 +13,8 @@ const nameAndOperator = new RegExp(`^(${quoted}|${plainName})[ \\t]*(${operator}
 const quotedValue = new RegExp(`^(?:${quoted})`, 's');
 /** A value without quotes ends at a comma, a line break or the next matcher. */
 const endOfPlainValue = new RegExp(`,|\\n|$|[ \\t](?=${plainName} ?(?:${operator}))`);
+/** Other query languages separate their conditions with these. */
+const foreignSeparator = new RegExp(`(?:;|&&?)(?=$|[\\w.-]+ ?(?:${operator}))`);
 const separators = /^[\s,]*/;
 
 const example = 'Write NAME=VALUE, with =, !=, =~ or !~, and separate matchers with commas. Quote a value with "".';
@@ -63,6 +65,12 @@ function checkPlainValue(matcher: Matcher, rest: string): void {
   if (!isRegex(matcher) && value.includes('|'))
     refuseReadings(text, formatMatcher(matcher), formatAlternatives(matcher, value.split('|')));
   const next = rest.split(/[,\n]/, 1)[0] ?? '';
+  if (foreignSeparator.test(value))
+    refuseReadings(
+      text + next,
+      formatMatcher({ ...matcher, value: value + next }),
+      name + operator + value.replace(foreignSeparator, ',') + next,
+    );
   if (/\s/.test(value) && next.trim() !== '')
     refuseReadings(
       text + next,
