@@ -53,7 +53,8 @@ async function listInIncidents(store: Store, tenant: string) {
   const open = items.filter(({ status }) => !hasEnded(status));
   const listAlerts = async ({ id: incident, webhook }: Incident) =>
     (await loadItems(store, schemas.alert, incidentPartition(tenant, incident), prefixes.alert))
-      .filter(({ value }) => value.resolvedAt === undefined)
+      // A user's report is never suppressed.
+      .filter(({ value }) => value.resolvedAt === undefined && value.alert.source !== 'manual')
       .map(
         ({ value: { alert } }): Candidate => ({
           alert,

@@ -62,6 +62,7 @@ test('previews a silence, and refuses one that is invalid or could never apply',
   await server.fire({ ...cart, severity: 'warning' });
   await server.fire({ ...unexplained, severity: 'critical' });
   const send = (path: string, body: object) => server.send('POST', `/api/v1/${path}`, { as: 'ada', body });
+  expect((await send('investigations', { cluster: 'demo', namespace: 'shop' })).status).toBe(202);
   const matching = (value: string) => [{ name: 'alertname', operator: '=~', value }];
   const selection = { match: matching('Kube.*|High.*'), except: [{ severity: 'critical' }] };
   expect((await send('silence-previews', selection)).body).toMatchObject({
