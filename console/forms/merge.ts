@@ -1,5 +1,5 @@
 import { diffArrays } from 'diff';
-import { tryParseJson } from '../../src/contracts/common/json.ts';
+import { isRecord, tryParseJson } from '../../src/contracts/common/json.ts';
 
 /** The three versions of a value that two users have edited at the same time. */
 export interface Versions<T> {
@@ -16,8 +16,6 @@ interface Hunk<T> {
 }
 
 const isEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
-const isObject = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 function listHunks<T>(base: readonly T[], edited: readonly T[]): Hunk<T>[] {
   const hunks: Hunk<T>[] = [];
@@ -31,10 +29,14 @@ function listHunks<T>(base: readonly T[], edited: readonly T[]): Hunk<T>[] {
     hunk.end = position;
     if (added) hunk.items.push(...value);
   }
-  // Items that were replaced one for one are separate changes, so that a conflict affects only one of them.
+  // Items that were removed, or replaced one for one, are separate changes, so that a conflict affects only one of them.
   return hunks.flatMap(({ start, end, items }) =>
-    end - start === items.length
-      ? items.map((item, index) => ({ start: start + index, end: start + index + 1, items: [item] }))
+    items.length === 0 || items.length === end - start
+      ? base.slice(start, end).map((_, index) => ({
+          start: start + index,
+          end: start + index + 1,
+          items: items.slice(index, index + 1),
+        }))
       : { start, end, items },
   );
 }
@@ -83,8 +85,8 @@ function mergeValues({ base, mine, theirs }: Versions<unknown>): unknown {
   if (isEqual(base, mine)) return theirs;
   if (Array.isArray(base) && Array.isArray(mine) && Array.isArray(theirs))
     return mergeLists<unknown>({ base, mine, theirs }, mergeValues);
-  if (!isObject(mine) || !isObject(theirs)) return mine;
-  const earlier = isObject(base) ? base : {};
+  if (!isRecord(mine) || !isRecord(theirs)) return mine;
+  const earlier = isRecord(base) ? base : {};
   return Object.fromEntries(
     Object.keys({ ...mine, ...theirs }).map((key) => [
       key,

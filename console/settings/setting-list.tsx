@@ -3,6 +3,7 @@ import type { SettingName, SettingValue } from '../../src/contracts/config/setti
 import type { Columns } from '../components/data-table.tsx';
 import type { Field, FormValues } from '../components/form-dialog.tsx';
 import { ResourceTable } from '../components/resource-table.tsx';
+import { findLatestItem } from '../view-models/setting-forms.ts';
 import type { SettingForm } from './setting-form.tsx';
 
 interface Props<N extends SettingName, T> {
@@ -32,13 +33,10 @@ interface Props<N extends SettingName, T> {
 /** Shows a list in a setting, with dialogs to add, edit and remove an item. */
 export function SettingList<N extends SettingName, T extends object>(props: Props<N, T>): ReactNode {
   const { form, noun, note, listItems, getName, listFields, toItem, toChanges, place = keepPlace } = props;
-  /** Finds a listed item in the latest document. Two items can have the same name, so an equal one is preferred. */
+  const shown = listItems(form.document);
   function locate(document: SettingValue<N>, listed: T | undefined) {
     const items = listItems(document);
-    const item =
-      listed &&
-      (items.find((other) => JSON.stringify(other) === JSON.stringify(listed)) ??
-        items.find((other) => getName(other) === getName(listed)));
+    const item = listed && findLatestItem(listed, { shown, latest: items }, getName);
     return { item, index: item && items.indexOf(item), others: items.filter((other) => other !== item) };
   }
   const editItem = (title: string, listed?: T) =>
@@ -60,7 +58,7 @@ export function SettingList<N extends SettingName, T extends object>(props: Prop
     <ResourceTable
       {...props}
       empty={`No ${noun}s`}
-      query={{ data: listItems(form.document), error: null, refetch: form.refetch }}
+      query={{ data: shown, error: null, refetch: form.refetch }}
       create={{ [`Add ${noun}`]: editItem(`Add ${noun}`) }}
       edit={(item) => ({ Edit: editItem(`Save ${noun}`, item), Remove: removeItem(item) })}
     />

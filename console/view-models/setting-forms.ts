@@ -69,3 +69,19 @@ export function listOutcomes(policy: Policy, rule?: PolicyCondition): RuleOutcom
     (alike) => alike.find(({ band }) => band === rule?.band) ?? alike.at(alike[0]?.mayBeWaived ? 0 : -1) ?? [],
   );
 }
+
+/**
+ * Finds an item of a list in the list's latest version. If it has changed, its name identifies it. Two items can have
+ * the same name, so one that the user saw beside it is never taken for it.
+ */
+export function findLatestItem<T>(
+  item: T,
+  { shown, latest }: { shown: readonly T[]; latest: readonly T[] },
+  getName: (item: T) => string,
+): T | undefined {
+  const isEqual = (a: T, b: T) => JSON.stringify(a) === JSON.stringify(b);
+  return (
+    latest.find((other) => isEqual(other, item)) ??
+    latest.find((other) => getName(other) === getName(item) && !shown.some((seen) => isEqual(seen, other)))
+  );
+}

@@ -8,6 +8,8 @@ test.for([
   ['two insertions at one place', 'a z', 'a mine z', 'a theirs z', 'a theirs mine z'],
   ['an insertion before a changed line', 'a b', 'a new b', 'a B', 'a new B'],
   ['a removal and a later change', 'a b c d', 'a c d', 'a b c D', 'a c D'],
+  ['a change to one of several removed lines', 'a b c d', 'a B c d', 'a d', 'a B d'],
+  ['overlapping removals', 'a b c d', 'a c d', 'a d', 'a d'],
 ])('merges text with %s', ([, base = '', mine = '', theirs = '', expected = '']) => {
   const toLines = (words: string) => words.replaceAll(' ', '\n');
   expect(mergeLines({ base: toLines(base), mine: toLines(mine), theirs: toLines(theirs) })).toBe(toLines(expected));

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import * as z from 'zod';
 import {
   addOverride,
+  findLatestItem,
   formatMatcher,
   listOutcomes,
   validateExactName,
@@ -47,4 +48,11 @@ test('a rule has three outcomes, and bands are named only if the policy has its 
   );
   const { REVIEW, ...bands } = policy.bands;
   expect(listOutcomes({ ...policy, bands }).map(({ label }) => label)).toContain('Always ask (PROPOSE)');
+});
+
+test('an edited item is found by its name, and a removed one is not confused with its namesake', () => {
+  const toFreeze = (end: string) => ({ name: 'Sale', end });
+  const [may, june, july] = [toFreeze('May'), toFreeze('June'), toFreeze('July')];
+  const find = (...latest: (typeof may)[]) => findLatestItem(may, { shown: [may, june], latest }, ({ name }) => name);
+  expect([find(june, may), find(june, july), find(june)]).toEqual([may, july, undefined]);
 });
