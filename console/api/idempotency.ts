@@ -23,6 +23,7 @@ export async function sendIdempotently(
   const forget = () => openKeys.get(content) === key && openKeys.delete(content);
   setTimeout(forget, retryWindowMs);
   const response = await send({ ...request, init: { ...init, headers: { ...init.headers, 'idempotency-key': key } } });
-  if (response.status < 500) forget();
+  // A throttled retry says nothing about the attempt before it.
+  if (response.status < 500 && response.status !== 429) forget();
   return response;
 }
