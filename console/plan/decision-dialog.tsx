@@ -47,9 +47,12 @@ export function DecisionDialog({ approvalRequest: opened, verdict, link, onClose
   const form = useForm({ fields: [{ name: 'reason', label: 'Reason' }], submit }, { onClose });
   const { reason = '' } = form.typed;
   const [submitted, setSubmitted] = useState(false);
-  const [startTime, setStartTime] = useState<string>();
+  const [chosenTime, setStartTime] = useState<string>();
   const [isAskedFirst, setAskedFirst] = useState(false);
   const isPlanApproval = verdict === 'approved' && approvalRequest.kind === 'plan_approval';
+  // Another approver's schedule hides the field, which must then neither be sent nor block the button.
+  const canSchedule = isPlanApproval && approvalRequest.schedule === undefined;
+  const startTime = canSchedule ? chosenTime : undefined;
   const timeRefusal = startTime ? findRefusal(() => parseTypedTime(startTime, timeZone)) : undefined;
   const runAt = startTime && !timeRefusal ? parseTypedTime(startTime, timeZone) : undefined;
   const isBadTime = startTime !== undefined && (runAt === undefined || runAt <= new Date().toISOString());
@@ -129,7 +132,7 @@ export function DecisionDialog({ approvalRequest: opened, verdict, link, onClose
             Ask before a rollback, even if the plan makes things worse or a step fails
           </Checkbox>
         )}
-        {isPlanApproval && approvalRequest.schedule === undefined && (
+        {canSchedule && (
           <StartTime
             value={startTime}
             error={isBadTime && (submitted || startTime !== '') && (timeRefusal ?? 'Enter a time in the future.')}

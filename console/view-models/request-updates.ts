@@ -2,6 +2,7 @@ import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { countComments } from '../../src/contracts/incidents/comments.ts';
 import { getExpectedStart } from '../../src/shared/remediation/request.ts';
+import { isAsking } from '../../src/views/decision/steps.ts';
 
 /** What has happened to an approval request since a user began to answer it. */
 export interface RequestUpdate {
@@ -11,12 +12,9 @@ export interface RequestUpdate {
   next?: { name: string; label: string };
 }
 
-const isOpen = ({ status }: Pick<ApprovalDetails, 'status'>): boolean =>
-  status === 'pending' || status === 'info_needed';
-
 /** Returns the name of a request if it is still open, or else of the open one that has replaced it. */
 export function findOpenRequest({ approvalRequests }: IncidentDetails, reviewed: ApprovalDetails): string | undefined {
-  const open = approvalRequests.filter((request) => isOpen(request) && request.remediation === reviewed.remediation);
+  const open = approvalRequests.filter((request) => isAsking(request) && request.remediation === reviewed.remediation);
   const found = open.find(({ id }) => id === reviewed.id) ?? open[0];
   return found && `${found.incident}.${found.id}`;
 }
@@ -36,7 +34,7 @@ export function findRequestUpdate(
     const text = by === undefined ? 'Mendgate has replaced it.' : `${by} has replaced it.`;
     return { header: 'The plan has changed', text, ...offer('Review the new plan') };
   }
-  if (!isOpen(current)) {
+  if (!isAsking(current)) {
     const { id, status } = current;
     const voters = details.decisions.filter((vote) => vote.approvalRequest === id && vote.verdict === status);
     const text =
