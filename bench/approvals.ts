@@ -9,7 +9,9 @@ import { deriveId } from '../src/core/platform/store/hash.ts';
 import { keys } from '../src/core/platform/store/keys.ts';
 import { requireItem } from '../src/core/platform/store/read.ts';
 import { createItem, schemas } from '../src/core/platform/store/schemas.ts';
+import { createSettingsReader } from '../src/core/platform/store/settings.ts';
 import { approvalHandlers } from '../src/core/routes/approvals.ts';
+import { loadConfig } from '../src/runtime/local/offline-diagnosis.ts';
 import { seedApprovalRequest } from '../test/support/port-contracts/decisions-contract.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
 
@@ -54,7 +56,12 @@ async function createQueue(size: number): Promise<(query: Record<string, string>
   const site: Site = {
     getConfig: () => ({ mode: 'local', demo: false, signIn: { kind: 'link' }, webSocketPath: '/live' }),
   };
-  const ports = { store, site, clock: { now: () => now } };
+  const ports = {
+    store,
+    site,
+    clock: { now: () => now },
+    settings: createSettingsReader(store, loadConfig(undefined)),
+  };
   return async (query) => {
     const request = { user, query, params: {}, headers: {}, body: new Uint8Array() };
     const start = performance.now();

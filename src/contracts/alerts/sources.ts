@@ -6,7 +6,7 @@ interface SourceInfo {
   canSign?: true;
 }
 
-export const sources = {
+const sources = {
   alertmanager: { title: 'Prometheus Alertmanager', auth: { kind: 'bearer' } },
   // EventBridge API destinations send the API key in a configurable header.
   cloudwatch: { title: 'Amazon CloudWatch', auth: { kind: 'header', header: 'x-mendgate-key' } },

@@ -13,7 +13,7 @@ import { schemas } from '../platform/store/schemas.ts';
 export const cleanRemark = (text: string): string => redactText(sanitizeText(text));
 
 /** Counts the questions and answers of a request, and the comments that its incident has now. */
-export async function loadCommentCount(store: Store, request: AnyRequest): Promise<number> {
+async function loadCommentCount(store: Store, request: AnyRequest): Promise<number> {
   const incident = await loadItem(store, schemas.incident, keys.incident(request.tenant, request.incident));
   return countComments({ ...request, comments: incident?.value.comments });
 }

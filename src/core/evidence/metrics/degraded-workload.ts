@@ -154,7 +154,7 @@ export const isRuledOut = (cluster: ClusterState, caller: WorkloadView, callee: 
   hasLowerPacketLoss(cluster, callee, caller);
 
 /** Whether all that a workload shows is that its traffic has stopped. */
-export function isIdle(cluster: ClusterState, view: WorkloadView): boolean {
+function isIdle(cluster: ClusterState, view: WorkloadView): boolean {
   const { noTraffic, symptoms, network } = getDegradation(cluster, view);
   return noTraffic.length > 0 && symptoms.length === 0 && network.length === 0;
 }

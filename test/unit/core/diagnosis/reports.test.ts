@@ -120,7 +120,7 @@ describe('an event counts while its state lasts', () => {
   function rollOut(name: string, listEvents: (waiter: KubeObject) => KubeObject[], accessMode = 'ReadWriteOnce') {
     const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: name } }];
     const containers = [1, 2].map((number) => container({ image: `registry.example/${name}:8.${number}` }));
-    const [holder, waiter] = containers.map((item, index) => {
+    const [holder, waiter] = containers.map((item, index): KubeObject => {
       const instance = pod(`${name}-${index}`, {
         ...{ set: replicaSetName(name, index + 1), containers: [item], ready: index === 0, readySince: 1700 },
         ...(index === 1 && { phase: 'Pending', statuses: [waiting('app', 'ContainerCreating', '')] }),
