@@ -1,5 +1,6 @@
 import type { Migration } from '../migration.ts';
 import { migrateConversations } from './conversation.ts';
+import { migrateDiagnoses } from './diagnoses.ts';
 import { migrateFlapping } from './flapping.ts';
 import { migrateNews } from './news.ts';
 import { migratePolicy } from './policy.ts';
@@ -20,4 +21,5 @@ export const fromFormat6: readonly Migration[] = [
   migrateWorkflows,
   migrateStatusReasons,
   migrateNews,
+  migrateDiagnoses,
 ];
