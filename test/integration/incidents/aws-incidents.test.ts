@@ -214,8 +214,11 @@ describe('a database refuses a password', () => {
     [
       'from a secret, without an event',
       refused('tax', postgres, { container: { ...callsDatabase('tax'), secrets } }, { event: '' }),
-      [/password authentication failed/],
-      'ecs.redeploy',
+      [
+        /^(?!.*earlier password).*password authentication failed/,
+        /ask for the plan "Redeploy ECS service prod.tax"/,
+        /incidents controls/,
+      ],
     ],
     [
       'that is the value of a variable',

@@ -1,15 +1,19 @@
 // Explains a refused login of an ECS service or a function by a password that has changed since its process started.
 
+import type { Instant } from '../../../contracts/common/time.ts';
 import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { formatUtcMinute } from '../../../views/common/time.ts';
 import { type AwsView, formatEvent, isViewOf } from '../../evidence/aws/view.ts';
+import type { Evidence } from '../../evidence/finding.ts';
 import { getMessage, hasKind } from '../../evidence/logs/error-kinds.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
 import { credentialsOutdated } from '../causes/requests/registry.ts';
 import { runsCode } from '../graph/aws.ts';
 import { type AwsComponent, isAwsComponent } from '../graph/aws-component.ts';
 import { type Component, type CurrentError, listMainErrors } from '../graph/component.ts';
-import { type Explainer, quoteError } from './explanation.ts';
+import type { Failure } from '../locate.ts';
+import { type Explainer, quoteError, type RunningFailure } from './explanation.ts';
+import type { Lead } from './leads.ts';
 
 /** How RDS and ElastiCache report a new password. Source: their lists of events. */
 const credentialChange = /master credentials|master (?:user )?password|auth token/i;
@@ -42,43 +46,45 @@ function findChange(client: AwsComponent, { callee }: CurrentError) {
   return changes.sort((a, b) => Date.parse(b.at) - Date.parse(a.at))[0];
 }
 
-/** A process reads a secret when it starts. If it is older than the present password, a new one may get that. */
-export const explainOutdatedPassword: Explainer<Component> = (failure) => {
-  const { source, relays, hasImpact, onset } = failure;
-  // A database that logs the refusal too is the source, and its client only passes the failure on.
+/** Finds the service or function whose password is refused. A database that logs the refusal too is the source. */
+function findRefusal({ source, relays }: Pick<RunningFailure, 'source' | 'relays'>) {
   const client = [...relays, source].filter(isAwsComponent).findLast(({ view }) => runsCode(view));
-  if (!hasImpact || client === undefined) return undefined;
-  const error = listMainErrors(client).find(isRefusal);
-  const change = error && findChange(client, error);
-  const server = change?.ref.name ?? error?.callee?.component?.resource.name;
-  const { view, resource } = client;
-  const readsSecrets = listEntries(view, 'secrets').length > 0;
+  const error = client && listMainErrors(client).find(isRefusal);
+  if (client === undefined || error === undefined) return undefined;
+  const { view } = client;
   const startedAt = isViewOf(view, 'service')
     ? view.state.deployments[0]?.createdAt
     : isViewOf(view, 'function')
       ? view.state.modifiedAt
       : undefined;
-  if (error === undefined || server === undefined || startedAt === undefined) return undefined;
-  // If it started after the change, or just as it began to fail, it has the present value or never had a right one.
-  if (startedAt >= (change?.at ?? onset.earliest) || (change === undefined && !readsSecrets)) return undefined;
-  const { name } = resource;
+  return startedAt === undefined ? undefined : { client, error, startedAt, change: findChange(client, error) };
+}
+
+const describeStart = ({ resource }: AwsComponent, startedAt: Instant, conclusion: string): Evidence => ({
+  from: { label: formatAwsRef(resource) },
+  message: `${resource.name} was last deployed at ${formatUtcMinute(startedAt)}, ${conclusion}`,
+});
+
+/** A process reads a secret when it starts. If it is older than the present password, a new one may get that. */
+export const explainOutdatedPassword: Explainer<Component> = (failure) => {
+  const refusal = failure.hasImpact ? findRefusal(failure) : undefined;
+  if (refusal === undefined) return undefined;
+  const { client, error, startedAt, change } = refusal;
+  if (change === undefined || startedAt >= change.at) return undefined;
+  const { view, resource } = client;
+  const [name, server] = [resource.name, change.ref.name];
   const literal = findLiteralPassword(view);
-  const canRestart = literal === undefined && isViewOf(view, 'service');
-  const conclusion = change ? 'before the password changed' : 'and reads its secrets only when a task starts';
   return {
     cause: credentialsOutdated,
     object: resource,
     title: `${server} refuses the earlier password that ${name} still uses`,
-    confidence: change ? 'likely' : 'possible',
+    confidence: 'likely',
     evidence: [
       quoteError(failure, error),
-      ...(change ? [{ from: { label: formatAwsRef(change.ref) }, message: `${server}: ${formatEvent(change)}` }] : []),
-      {
-        from: { label: formatAwsRef(resource) },
-        message: `${name} was last deployed at ${formatUtcMinute(startedAt)}, ${conclusion}`,
-      },
+      { from: { label: formatAwsRef(change.ref) }, message: `${server}: ${formatEvent(change)}` },
+      describeStart(client, startedAt, 'before the password changed'),
     ],
-    facts: { dependency: server, outdated: canRestart ? [resource] : [] },
+    facts: { dependency: server, canRedeploy: literal === undefined && isViewOf(view, 'service') },
     recommendations: [
       {
         id: 'secret.rotate',
@@ -87,3 +93,14 @@ export const explainOutdatedPassword: Explainer<Component> = (failure) => {
     ],
   };
 };
+
+/** Says when the tasks of a service read their secrets, if its password is refused and no change of that is known. */
+export function listRefusedTasks(failure: Failure): Lead[] {
+  const refusal = findRefusal(failure);
+  if (refusal === undefined || refusal.change !== undefined) return [];
+  const { client, startedAt } = refusal;
+  // Only a task definition has secrets.
+  if (listEntries(client.view, 'secrets').length === 0) return [];
+  const evidence = describeStart(client, startedAt, 'and reads its secrets only when a task starts');
+  return [{ evidence, option: { id: 'ecs.redeploy', target: client.resource, params: {} } }];
+}

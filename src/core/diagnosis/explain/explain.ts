@@ -12,7 +12,7 @@ import { isWorkload } from '../graph/workload.ts';
 import type { Hypothesis } from '../hypothesis.ts';
 import { type Failure, type Location, listHosts } from '../locate.ts';
 import type { Alerting } from '../symptoms.ts';
-import { explainOutdatedPassword } from './aws-login.ts';
+import { explainOutdatedPassword, listRefusedTasks } from './aws-login.ts';
 import { explainByComparison } from './comparisons.ts';
 import { explainByContention } from './contention.ts';
 import { type Explanation, isWorkloadFailure, type RunningFailure, toResult } from './explanation.ts';
@@ -44,7 +44,7 @@ export function explainFailures(graph: Graph, location: Location, alerting: Aler
     const results = explainFailure(graph, failure, running, otherSources);
     // A refused login can be reported on either of its sides.
     return buildHypotheses(graph, failure, running, results).map((item, index) =>
-      index === 0 ? addLeads(item, listSecretReaders(failure)) : item,
+      index === 0 ? addLeads(item, [...listSecretReaders(failure), ...listRefusedTasks(failure)]) : item,
     );
   });
   return [...hypotheses, ...graph.otherResults].map((item) => linkNearby(graph, location, item));

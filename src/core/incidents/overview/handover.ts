@@ -19,7 +19,7 @@ import { isFailedUndo } from '../status.ts';
 import { listUselessFixes } from '../useless-fixes.ts';
 import { type CurrentPlan, listCurrentPlans, type OverviewFacts } from './facts.ts';
 import { namesNoCause } from './observations.ts';
-import { describeLackOfFix, listRemedies } from './remedies.ts';
+import { describeLackOfFix, findMitigation, listRemedies } from './remedies.ts';
 
 const maxGaps = 3;
 const undoneNotice = 'The fix is no longer in effect.';
@@ -116,9 +116,12 @@ export function describeHandover(facts: OverviewFacts) {
     isRejected(call, record.analysis.object, facts),
   );
   if (rejected) commands.unshift(formatCommand('mendgate incidents plan', incident.id, rejected.id));
+  const option = plans.length === 0 ? findMitigation(incident.diagnosis?.findings[0]) : undefined;
+  if (option) commands.push(formatCommand('mendgate incidents controls', incident.id));
   const text = [
     ...(rolledBack.length > 0 && looksResolved ? [undoneNotice] : []),
     ...listAdvice(facts),
+    ...(option ? [`You can also ask for the plan "${option.message}", which may not help.`] : []),
     ...(rejected ? ['If the rejected fix is right after all, ask for its plan.'] : []),
     ...(useless ? [`Consider undoing "${useless.plan.title}", which did not end the fault.`] : []),
   ].join(' ');

@@ -46,6 +46,14 @@ export function listRemedies(finding: Finding, attempts: Attempts): string[] {
   return [...remedies, warning?.message].flatMap((text) => (text ? toSentence(text) : []));
 }
 
+/** Returns the first mitigation that is offered on request, unless the evidence or a model has said more. */
+export const findMitigation = (finding: Finding | undefined): SuggestedAction | undefined =>
+  finding?.advice === undefined
+    ? finding?.actions.find(
+        ({ onRequest, source, refusal, opinion }) => onRequest && source === 'estimate' && !refusal && !opinion,
+      )
+    : undefined;
+
 const lowerFirst = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1);
 
 /** Gives the advice for a finding that has no remedy. */

@@ -36,13 +36,14 @@ export const credentialsOutdated = defineLocalizedCause({
   title: 'A server refuses an earlier password',
   summary: 'has a password that its server refuses',
   canComeFromRelease: () => true,
-  facts: { dependency, outdated: z.array(z.object({ kind: z.string(), namespace: z.string(), name: z.string() })) },
+  // `canRedeploy` is set for an ECS service whose password is not the value of a variable.
+  facts: { dependency, canRedeploy: z.boolean().optional() },
   recommendations: ['secret.rotate'],
   fixes: [
     {
       action: 'ecs.redeploy',
       derive: ({ facts }) =>
-        facts.outdated.length > 0
+        facts.canRedeploy
           ? {
               params: {},
               source: 'state',
