@@ -138,10 +138,12 @@ function buildWorkload(context: ClusterContext, object: KubeObject, staged: Stag
     ...observePods(cluster, resource, view, onset),
     ...observeObject(cluster, resource, object, onset),
   ]);
-  const listConfigured = (type: Edge['type']) =>
-    configured().flatMap((edge) => (edge.basis === 'configuration' && edge.type === type ? edge.to : []));
   const dependencies = lazy(() => [
-    ...new Set(listConfigured('calls').flatMap((service) => listNeighbors(service, 'calls').filter(isWorkload))),
+    ...new Set(
+      configured()
+        .filter(({ basis, type }) => basis === 'configuration' && type === 'calls')
+        .flatMap(({ to: service }) => listNeighbors(service, 'calls').filter(isWorkload)),
+    ),
   ]);
   const condition = lazy(() => describeWorkloadCondition(cluster, staged));
   const releases = lazy(() => {
@@ -185,9 +187,6 @@ function buildWorkload(context: ClusterContext, object: KubeObject, staged: Stag
     },
     get callers() {
       return listCallingWorkloads(cluster, object).map(context.get).filter(isWorkload);
-    },
-    get consumers() {
-      return listConfigured('feeds').filter(isWorkload);
     },
     get sharedFailure() {
       return sharedFailure();

@@ -36,8 +36,6 @@ export interface Workload extends Component {
   readonly dependencies: readonly Workload[];
   /** The workloads that call it. */
   readonly callers: readonly Workload[];
-  /** The workloads that it hands work to, through a queue or database. */
-  readonly consumers: readonly Workload[];
   /** Set if its neighbors fail as it does. The fault is then not in the workload or in its changes. */
   readonly sharedFailure: SharedFailure | undefined;
 }
