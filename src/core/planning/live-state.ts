@@ -167,14 +167,14 @@ async function fetchState(
   return { ...state, databases, ownedObjects, ownNamespace: await cluster.getOwnNamespace?.() };
 }
 
-/** The pods of a larger cluster take too long to list for each plan. Only those of the plan's namespace then count. */
+/** The pods of a larger cluster take too long to list for each plan. The room on its nodes is then unknown. */
 const maxNodesForAllPods = 50;
 
-/** Reads the pods of all namespaces, which decide how much room the nodes have. */
+/** Reads the pods of all namespaces, which decide how much room the nodes have. A plan can do without them. */
 async function readAllPods(cluster: Cluster, listed: ClusterState): Promise<RecordedQuery[]> {
   const nodes = listKnown(listed, 'Node', undefined).length;
   if (nodes === 0 || nodes > maxNodesForAllPods || listed.list('Pod', undefined).is === 'found') return [];
-  return readSharedLists(cluster, [{ verb: 'list', kind: 'Pod' }]);
+  return readSharedLists(cluster, [{ verb: 'list', kind: 'Pod' }]).catch(() => []);
 }
 
 /** Reads the connections of the databases that some workloads or their autoscalers use, without their catalogs. */

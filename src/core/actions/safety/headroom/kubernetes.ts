@@ -2,11 +2,11 @@
 
 import type { Deployment, KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { formatDatabase } from '../../../../views/diagnosis/databases.ts';
-import { getQuotaUsagePerPod, listQuotaUsage } from '../../../evidence/cluster/admission/quotas.ts';
+import { listQuotaRooms } from '../../../evidence/cluster/admission/quotas.ts';
 import { listBackendWorkloads, listWorkloadSummaries } from '../../../evidence/cluster/network/services.ts';
 import { buildLogQueries } from '../../../evidence/cluster/pods/pod-state.ts';
 import { readAutoscaler } from '../../../evidence/cluster/scaling/autoscalers.ts';
-import { countFittingPods } from '../../../evidence/cluster/scheduling/node-resources.ts';
+import { countPlaceable, runsOnVirtualNodes } from '../../../evidence/cluster/scheduling/placement.ts';
 import { getWorkloadView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { findContention } from '../../../evidence/databases/contention.ts';
 import { listDatabaseReads } from '../../../evidence/databases/servers.ts';
@@ -20,10 +20,9 @@ import { listOngoingSignals } from '../../../evidence/logs/workload-signals.ts';
 import { getDegradation } from '../../../evidence/metrics/degradation.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import { type ClusterState, collectedNamespaces, type LogQuery } from '../../../evidence/types.ts';
-import { listKnown } from '../../edit.ts';
 import { applyChanges } from '../../patch.ts';
 import { findObject, type ObjectChange, type PlanEffect, toWorkloadChange, type WorkloadChange } from '../effect.ts';
-import { hasLargerRequests, simulatePlacement } from '../rules/feasibility.ts';
+import { hasLargerRequests, preparePlacement } from '../rules/feasibility.ts';
 import { measureAwsDependencies } from './aws.ts';
 import { countFitting, type Growth, type Room } from './growth.ts';
 
@@ -155,24 +154,26 @@ function measureDatabases(cluster: ClusterState, workload: KubeObject, present: 
   });
 }
 
+/** No workload is placed further than this, which bounds the time that the simulation takes. */
+const maxPlacedPods = 500;
+
 function measureNodes(cluster: ClusterState, change: WorkloadChange): Room[] {
-  const results = simulatePlacement(cluster, change);
-  if (results === undefined || change.workload.object.kind === 'DaemonSet') return [];
-  const count = results
-    .filter(({ failures }) => failures.length === 0)
-    .reduce((sum, { nodeInfo }) => sum + countFittingPods(change.after.spec.template, nodeInfo), 0);
-  return [{ dependency: 'the cluster', count, basis: 'the others stay pending until a node is added' }];
+  const { pod, nodes } = preparePlacement(cluster, change);
+  if (nodes === undefined || change.workload.object.kind === 'DaemonSet') return [];
+  if (runsOnVirtualNodes(change.pods, nodes)) return [];
+  const dependency = 'the cluster';
+  if (nodes.some(({ pods }) => pods === undefined))
+    return [{ dependency, count: undefined, basis: 'the pods on its nodes were not read' }];
+  const wanted = Math.min(getReplicas(change.after), maxPlacedPods);
+  const count = countPlaceable(cluster, pod, nodes, wanted);
+  return count < wanted ? [{ dependency, count, basis: 'the others stay pending until a node is added' }] : [];
 }
 
-function measureQuotas(cluster: ClusterState, { before }: WorkloadChange): Room[] {
-  return listKnown(cluster, 'ResourceQuota', before.metadata.namespace)
-    .filter(({ spec }) => !asRecord(spec).scopes && !asRecord(spec).scopeSelector)
-    .flatMap((quota) =>
-      listQuotaUsage(quota).flatMap(({ resource, remaining, evidence }) => {
-        const perPod = getQuotaUsagePerPod(before.spec.template, resource);
-        if (perPod === 0n) return [];
-        const count = getReplicas(before) + Number(remaining / perPod);
-        return { dependency: `ResourceQuota ${quota.metadata.name}`, count, basis: evidence.message };
-      }),
-    );
-}
+const measureQuotas = (cluster: ClusterState, { before, pods }: WorkloadChange): Room[] =>
+  listQuotaRooms(cluster, before.metadata.namespace, pods[0] ?? before.spec.template).map(
+    ({ name, count, evidence }) => ({
+      dependency: `ResourceQuota ${name}`,
+      count: getReplicas(before) + count,
+      basis: evidence.message,
+    }),
+  );

@@ -8,6 +8,7 @@ import { getQuotaUsagePerPod, listQuotaUsage } from '../../../evidence/cluster/a
 import { getPodConstraints } from '../../../evidence/cluster/scheduling/constraints.ts';
 import { type FilterFailure, filterNodes } from '../../../evidence/cluster/scheduling/filters.ts';
 import { getPodRequests, listNodeInfos } from '../../../evidence/cluster/scheduling/node-resources.ts';
+import { runsOnVirtualNodes } from '../../../evidence/cluster/scheduling/placement.ts';
 import { diffTemplates, isOneOf } from '../../../evidence/cluster/workloads/template-diff.ts';
 import { toObjectKey } from '../../../evidence/format.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
@@ -82,8 +83,8 @@ const isPermanent = (failure: FilterFailure): boolean =>
     ? failure.shortages.some(({ requested, allocatable }) => requested > allocatable)
     : ['node-affinity', 'taint', 'cordon', 'volume'].includes(failure.is);
 
-/** Runs the scheduler's filters for a new pod once the workload's own pods are gone. It is undefined without nodes. */
-export function simulatePlacement(cluster: ClusterState, { pods, after: { metadata, spec } }: WorkloadChange) {
+/** Returns a new pod of a workload, and the nodes once its own pods are gone. They are undefined if they were not read. */
+export function preparePlacement(cluster: ClusterState, { pods, after: { metadata, spec } }: WorkloadChange) {
   const { template } = spec;
   const name = `${metadata.name}-0`;
   const pod: Pod = {
@@ -97,14 +98,15 @@ export function simulatePlacement(cluster: ClusterState, { pods, after: { metada
     ...info,
     pods: info.pods?.filter((other) => !own.has(toObjectKey(other))),
   }));
-  const constraints = getPodConstraints(pod);
-  return nodes && constraints && filterNodes(cluster, pod, constraints, nodes);
+  return { pod, nodes };
 }
 
 /** Says whether a node accepts a new pod. */
 function findRoom(cluster: ClusterState, change: WorkloadChange) {
-  const results = simulatePlacement(cluster, change);
-  if (results === undefined) return 'unknown';
+  const { pod, nodes } = preparePlacement(cluster, change);
+  const constraints = getPodConstraints(pod);
+  if (nodes === undefined || constraints === undefined || runsOnVirtualNodes(change.pods, nodes)) return 'unknown';
+  const results = filterNodes(cluster, pod, constraints, nodes);
   if (results.some(({ failures }) => failures.length === 0)) return 'now';
   return results.some(({ failures }) => !failures.some(isPermanent)) ? 'later' : 'never';
 }

@@ -1,12 +1,10 @@
 // More replicas for a workload whose demand exceeds its capacity.
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
-import { listKnown } from '../../../actions/edit.ts';
 import { listItems } from '../../../actions/workloads/workload.ts';
-import { getQuotaUsagePerPod, listQuotaUsage } from '../../../evidence/cluster/admission/quotas.ts';
+import { listQuotaRooms } from '../../../evidence/cluster/admission/quotas.ts';
 import { listAutoscalers } from '../../../evidence/cluster/scaling/autoscalers.ts';
-import { getPodConstraints } from '../../../evidence/cluster/scheduling/constraints.ts';
-import { filterNodes } from '../../../evidence/cluster/scheduling/filters.ts';
 import { listNodeInfos } from '../../../evidence/cluster/scheduling/node-resources.ts';
+import { countPlaceable, runsOnVirtualNodes } from '../../../evidence/cluster/scheduling/placement.ts';
 import { listPvcReferences } from '../../../evidence/cluster/storage/pvcs.ts';
 import { getStoreType, isDataStoreTemplate } from '../../../evidence/graph/data-stores.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
@@ -53,13 +51,14 @@ const getReplicas = ({ workload }: WorkloadContext): number => workload.normaliz
 
 /** Returns the replica count that the demand needs, or the highest that fits. Undefined if none can be added. */
 function chooseSize(context: WorkloadContext<Demand>): { replicas: number; reason: string } | undefined {
-  const { template, namespace, facts, guardrails } = context;
+  const { cluster, pods, template, namespace, facts, guardrails } = context;
   const metadata = { ...template.metadata, namespace, name: '' };
   const pod: Pod = { apiVersion: 'v1', kind: 'Pod', metadata, spec: template.spec };
   if (!canScaleOut(context, pod)) return undefined;
   const current = getReplicas(context);
   const needed = Math.ceil(current * facts.demandFactor);
-  const allowed = Math.min(Math.min(needed, guardrails.maxReplicas) - current, ...listQuotaRoom(context));
+  const quotaRooms = listQuotaRooms(cluster, namespace, pods[0] ?? template).map(({ count }) => count);
+  const allowed = Math.min(Math.min(needed, guardrails.maxReplicas) - current, ...quotaRooms);
   const replicas = current + countNodeRoom(context, pod, allowed);
   if (replicas <= current) return undefined;
   const limit = replicas < needed ? `, but the guardrails, quotas and nodes leave room for only ${replicas}` : '';
@@ -85,28 +84,8 @@ function canScaleOut({ cluster, workload, template, namespace }: WorkloadContext
   );
 }
 
-/** Lists how many more pods each limit of the namespace's quotas admits. */
-const listQuotaRoom = ({ cluster, namespace, pods, template }: WorkloadContext): number[] =>
-  listKnown(cluster, 'ResourceQuota', namespace)
-    .filter(({ spec }) => !asRecord(spec).scopes && !asRecord(spec).scopeSelector)
-    .flatMap(listQuotaUsage)
-    .flatMap(({ resource, remaining }) => {
-      // Unlike the template, a pod has the defaults of a LimitRange and its injected containers.
-      const usage = getQuotaUsagePerPod(pods[0] ?? template, resource);
-      return usage > 0n ? Number(remaining / usage) : [];
-    });
-
-/** Places up to `wanted` copies of a pod, and returns how many fit. Unknown nodes set no limit. */
-function countNodeRoom({ cluster }: WorkloadContext, pod: Pod, wanted: number): number {
-  let nodes = listNodeInfos(cluster);
-  const constraints = getPodConstraints(pod);
-  if (nodes === undefined || constraints === undefined) return wanted;
-  for (let placed = 0; placed < wanted; placed++) {
-    const free = filterNodes(cluster, pod, constraints, nodes).find(({ failures }) => failures.length === 0)?.nodeInfo;
-    if (free === undefined) return placed;
-    const copy = { ...pod, spec: { ...pod.spec, nodeName: free.node.metadata.name } };
-    const filled = { ...free, pods: [...(free.pods ?? []), copy] };
-    nodes = nodes.with(nodes.indexOf(free), filled);
-  }
-  return wanted;
+/** Returns how many of the `wanted` new pods fit. Nodes that are unknown, or provided on demand, set no limit. */
+function countNodeRoom({ cluster, pods }: WorkloadContext, pod: Pod, wanted: number): number {
+  const nodes = listNodeInfos(cluster);
+  return nodes === undefined || runsOnVirtualNodes(pods, nodes) ? wanted : countPlaceable(cluster, pod, nodes, wanted);
 }

@@ -46,17 +46,26 @@ export function findQuotaWithoutRoom(
   const isComplete = Math.max(created, view.pods.length + view.olderPods.length) >= getDesiredPodCount(view);
   // A StatefulSet waits for an unready pod before it creates the next one.
   if (isComplete || view.unready.length > 0) return undefined;
-  const listed = cluster.list('ResourceQuota', view.namespace);
-  for (const quota of listed.is === 'found' ? listed.objects : []) {
-    const { scopes, scopeSelector } = asRecord(quota.spec);
-    if (scopes || scopeSelector) continue;
-    const usage = listQuotaUsage(quota).filter(({ resource, remaining }) => {
-      const needed = getQuotaUsagePerPod(view.pods[0] ?? view.template, resource);
-      return needed > 0n && needed > remaining;
-    });
-    if (usage.length > 0) return { name: quota.metadata.name, usage };
-  }
-  return undefined;
+  const full = listQuotaRooms(cluster, view.namespace, view.pods[0] ?? view.template).filter(({ count }) => count < 1);
+  const name = full[0]?.name;
+  return name === undefined ? undefined : { name, usage: full.filter((item) => item.name === name) };
+}
+
+/**
+ * Lists how many more pods each limit of a namespace's quotas admits.
+ *
+ * @param pod - Unlike its template, a pod has the defaults of a LimitRange and its injected containers.
+ */
+export function listQuotaRooms(cluster: ClusterState, namespace: string | undefined, pod: PodTemplate) {
+  const listed = cluster.list('ResourceQuota', namespace);
+  return (listed.is === 'found' ? listed.objects : [])
+    .filter(({ spec }) => !asRecord(spec).scopes && !asRecord(spec).scopeSelector)
+    .flatMap((quota) =>
+      listQuotaUsage(quota).flatMap((usage) => {
+        const needed = getQuotaUsagePerPod(pod, usage.resource);
+        return needed > 0n ? { ...usage, name: quota.metadata.name, count: Number(usage.remaining / needed) } : [];
+      }),
+    );
 }
 
 /** Returns how much of a quota resource (such as `requests.cpu`) one pod consumes. */

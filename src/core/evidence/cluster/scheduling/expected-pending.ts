@@ -41,7 +41,9 @@ export function isSpareReplicaOnSingleNode(
 /** Labels and taints that identify Fargate and Virtual Kubelet nodes. */
 const virtualNodeMarkers =
   /^(?:eks\.amazonaws\.com\/compute-type=fargate|type=virtual-kubelet|virtual-kubelet\.io\/provider=.{0,63})$/;
-const isVirtualNode = ({ metadata, spec }: Node): boolean =>
+
+/** Whether a node stands for a platform that runs each pod on capacity of its own. */
+export const isVirtualNode = ({ metadata, spec }: Node): boolean =>
   [...Object.entries(metadata.labels ?? {}), ...(spec?.taints ?? []).map(({ key, value }) => [key, value])].some(
     ([key, value]) => virtualNodeMarkers.test(`${key}=${value ?? ''}`),
   );

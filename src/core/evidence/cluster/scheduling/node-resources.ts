@@ -125,17 +125,6 @@ export function findResourceShortages(pod: Pick<Pod, 'spec'>, nodeInfo: NodeInfo
   });
 }
 
-/** Counts how many more such pods fit on the node, by its resources alone. */
-export function countFittingPods(pod: Pick<Pod, 'spec'>, nodeInfo: NodeInfo): number {
-  const { allocatable, allocated } = getAllocation(nodeInfo);
-  const counts = [...getPodRequests(pod)].flatMap(([resource, requested]) => {
-    const total = allocatable.get(resource);
-    return requested > 0n && total !== undefined ? Number((total - (allocated.get(resource) ?? 0n)) / requested) : [];
-  });
-  const maxPods = Number(allocatable.get('pods') ?? Infinity) / Number(unitQuantity);
-  return Math.max(0, Math.min(maxPods - (nodeInfo.pods?.length ?? 0), ...counts));
-}
-
 /** Whether the node has reached its maximum number of pods. */
 export const isAtPodLimit = (nodeInfo: NodeInfo): boolean => {
   const maxPods = getAllocation(nodeInfo).allocatable.get('pods');

@@ -11,7 +11,7 @@ import { fetchPlanningState } from '../../../../../src/core/planning/live-state.
 import type { Cluster } from '../../../../../src/core/platform/ports/cluster.ts';
 import type { EvidenceClient } from '../../../../../src/core/platform/ports/evidence-sources.ts';
 import { type Harm, harms } from './harms.ts';
-import { object, type Release, type Scenario, toInput, toTarget, workload } from './world.ts';
+import { node, object, type Release, type Scenario, toInput, toTarget, workload } from './world.ts';
 
 const names = fc.stringMatching(/^w[a-z]{2,8}(?:-[a-z]{2,6})?x$/);
 
@@ -108,6 +108,50 @@ test.each([
   const findings = [{ analysis, actions: [{ ...input.plan.action, source: 'submitter' } as SourcedCall] }];
   const cluster = await fetchPlanningState(client as Cluster, findings, input.cluster.at, [source as EvidenceClient]);
   expect(checkSafety({ ...input, cluster }, selectRules()).warnings.map(({ message }) => message)).toEqual(warnings);
+});
+
+describe('the room on the nodes', () => {
+  const scale = (objects: Scenario['objects']) => ({ objects, action: 'workload.scale', params: { replicas: 4 } });
+  const web = (spec = {}) => workload('web', [{ spec, pods: ['ready', 'ready'] }]);
+  const withLabels = (labels: (name: string) => Record<string, string>, spec = {}) =>
+    ['a', 'b'].map((name) => ({ ...node(name), metadata: { name, labels: labels(name) }, spec }));
+
+  test('is one pod for each node if the pods repel each other', () => {
+    const topologyKey = 'kubernetes.io/hostname';
+    const terms = [{ topologyKey, labelSelector: { matchLabels: { app: 'web' } } }];
+    const affinity = { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms } };
+    const { warnings } = check(scale([...web({ affinity }), ...withLabels((name) => ({ [topologyKey]: name }))]));
+    expect(warnings.map(({ message }) => message)).toEqual([expect.stringContaining('room for only 2 of the 4')]);
+  });
+
+  test('is no limit on Fargate', () => {
+    const key = 'eks.amazonaws.com/compute-type';
+    const nodes = withLabels(() => ({}), { taints: [{ key, value: 'fargate', effect: 'NoSchedule' }] });
+    const objects = [...web(), ...nodes];
+    const resize = { objects, action: 'workload.set-resources', params: { container: 'app', memoryLimit: '512Mi' } };
+    for (const scenario of [scale(objects), resize])
+      expect(check(scenario)).toMatchObject({ refusals: [], warnings: [] });
+  });
+
+  test('is unknown, and no reason to fail, if the pods of the cluster cannot be listed', async () => {
+    const objects = [...web(), node('a'), node('b')];
+    const input = toInput(scale(objects));
+    if (typeof input === 'string') throw new Error(input);
+    const client: Pick<Cluster, 'list' | 'logs'> = {
+      async list(kind, namespace) {
+        if (kind === 'Pod' && !namespace) throw new MendgateError('Unavailable', 'timed out', 'Try again.');
+        return objects.filter((item) => item.kind === kind);
+      },
+      logs: async () => '',
+    };
+    const analysis = createEmptyAnalysis(input.plan.target, { id: 'external', title: 'Submitted' });
+    const actions = [{ ...input.plan.action, source: 'submitter' } as SourcedCall];
+    const cluster = await fetchPlanningState(client as Cluster, [{ analysis, actions }], input.cluster.at);
+    expect(checkSafety({ ...input, cluster }, selectRules())).toMatchObject({
+      warnings: [],
+      notes: [expect.stringContaining('the pods on its nodes were not read')],
+    });
+  });
 });
 
 test('planning reads the revisions of a restarted consumer, as the check before the execution does', async () => {
