@@ -14,35 +14,39 @@ const labels: Readonly<Record<string, string>> = {
   cp932: 'shift_jis',
   cp949: 'euc-kr',
 };
-const latinCodePages = /^windows-125[047]$/;
-const otherCodePages = /^(windows-(874|125[1356])|koi8-r|shift_jis|euc-jp|euc-kr|gb18030|big5)$/;
+const western = 'windows-1252';
+const otherLatinPages = /^windows-125[047]$/;
+const otherScriptPages = /^(windows-(874|125[1356])|koi8-r)$/;
+const multiBytePages = /^(shift_jis|euc-jp|euc-kr|gb18030|big5)$/;
 /** The detector gives at least this score for a byte order mark, for UTF-16 and for a declared charset. */
 const certainScore = 0.9;
-/** The score that a code page of another script needs. Accented Latin letters can resemble such a script. */
-const minScores = { otherWords: 0.08, latinWords: 0.25 };
-/** Latin code pages share most letters, so another one needs several letters and a lead over the Western one's score. */
-const minLead = 1.5;
-const minLetters = 4;
+/** The score that a code page needs. An accented letter and the next one can resemble a multi-byte character. */
+const minScores = { otherScript: 0.08, multiByteInLatinWords: 0.25, otherLatin: 0.03 };
+/** Latin code pages share most letters, so another one needs a lead over the Western one's score. */
+const minLeads = { toDoubt: 1.25, toRead: 1.5 };
+/** Another Latin code page must read this many letters differently. Fewer cannot show that it is right. */
+const minLetters = 3;
+/** What the wrong Latin code page makes of letters: rare signs, capitals or symbols in a word, and Mac Roman's é and ó. */
+const misreadLetter = /[\p{Cc}ƒ†‡ˆŸ]|Ž[a-z]|—n\b|\p{Ll}(?:(?![A-Z])\p{Lu}|[‚„”™¡-¬¯-³¸-¿]+\p{Ll})/gu;
 const sampleLength = 65_536;
 
 /**
  * Turns the bytes of a file into text, without its byte order mark.
  *
- * @param encoding - The charset that is declared outside the bytes, as in a MIME header.
+ * @param encoding - The encoding, if the caller knows it. Only then does an invalid byte become U+FFFD.
  * @throws EncodingError if the bytes are not text, or if their encoding is unknown or uncertain.
  */
-export function decodeText(bytes: Uint8Array, encoding = detectEncoding(bytes)): string {
-  if (encoding !== undefined && isSupported(encoding)) return new TextDecoder(encoding).decode(bytes);
+export function decodeText(bytes: Uint8Array, encoding?: string): string {
+  const text = tryDecode(bytes, encoding ?? detectEncoding(bytes), encoding === undefined);
+  if (text !== undefined) return text;
   throw new EncodingError(
     'the file is binary, or its text encoding is uncertain. Save it as UTF-8 text ("CSV UTF-8" in Excel)',
   );
 }
 
 /** Like `decodeText`, for a part of a file or a log that is of use even with damage. It never throws. */
-export function decodeLeniently(bytes: Uint8Array): string {
-  const encoding = detectEncoding(bytes);
-  return decodeText(bytes, encoding !== undefined && isSupported(encoding) ? encoding : 'utf-8');
-}
+export const decodeLeniently = (bytes: Uint8Array): string =>
+  tryDecode(bytes, detectEncoding(bytes), false) ?? new TextDecoder().decode(bytes);
 
 /** Returns the label of the encoding of a text, or undefined if it is uncertain or the bytes are not text. */
 export function detectEncoding(bytes: Uint8Array): string | undefined {
@@ -72,13 +76,34 @@ function detectOtherEncoding(bytes: Uint8Array): string | undefined {
   const letters = count(sample, /[\x80-\xff]/g);
   // Other scripts have whole words of bytes outside ASCII, while Latin ones have single accented letters.
   const isLatin = count(sample, /[\x81-\x90\xa1-\xff](?=[\x81-\x90\xa1-\xff]{2})/g) * 8 < letters;
-  const ranked = rankEncodings(sample);
-  const western = ranked.find(({ label }) => label === 'windows-1252')?.score ?? 0;
-  return ranked.find(({ label, score }) => {
-    if (otherCodePages.test(label)) return score >= (isLatin ? minScores.latinWords : minScores.otherWords);
-    const isLeading = latinCodePages.test(label) && letters >= minLetters && score >= western * minLead;
-    return isLatin && (isLeading || label === 'windows-1252');
-  })?.label;
+  if (isLatin) return detectLatinEncoding(sample, letters);
+  return rankEncodings(sample).find(
+    ({ label, score }) =>
+      (otherScriptPages.test(label) || multiBytePages.test(label)) && score >= minScores.otherScript,
+  )?.label;
+}
+
+/** Text is Western, unless a code page that reads it differently fits better, or the result has misread letters. */
+function detectLatinEncoding(sample: string, letters: number): string | undefined {
+  const bytes = Uint8Array.from(sample, (byte) => byte.charCodeAt(0));
+  const ranked = rankEncodings(bytes);
+  const [first] = ranked;
+  if (first && multiBytePages.test(first.label) && first.score >= minScores.multiByteInLatinWords) return first.label;
+  const westernScore = ranked.find(({ label }) => label === western)?.score ?? 0;
+  const westernText = decodeText(bytes, western);
+  const countChanges = (label: string) =>
+    [...decodeText(bytes, label)].filter((letter, index) => letter !== westernText[index]).length;
+  const minScore = Math.max(westernScore * minLeads.toDoubt, minScores.otherLatin);
+  const rival = ranked.find(
+    ({ label, score }) => otherLatinPages.test(label) && score >= minScore && countChanges(label) > 0,
+  );
+  if (rival && (countChanges(rival.label) < minLetters || rival.score < westernScore * minLeads.toRead))
+    return undefined;
+  const label = rival?.label ?? western;
+  const text = decodeText(bytes, label);
+  // Turkish and Baltic letters become Icelandic ones, but real Icelandic also has acute accents.
+  if (/[ðþ]/i.test(text) && !/[áéíóú]/i.test(text)) return undefined;
+  return count(text, misreadLetter) * 10 < letters ? label : undefined;
 }
 
 function rankEncodings(sample: Uint8Array | string): { label: string; score: number }[] {
@@ -88,11 +113,11 @@ function rankEncodings(sample: Uint8Array | string): { label: string; score: num
   });
 }
 
-function isSupported(encoding: string): boolean {
+function tryDecode(bytes: Uint8Array, encoding: string | undefined, fatal: boolean): string | undefined {
   try {
-    return new TextDecoder(encoding).encoding !== '';
+    return encoding === undefined ? undefined : new TextDecoder(encoding, { fatal }).decode(bytes);
   } catch {
-    return false;
+    return undefined;
   }
 }
 

@@ -142,7 +142,7 @@ async function readCluster(files: readonly SnapshotFile[], unreadable: EvidenceG
       return;
     }
     const isUtf16 = detectEncoding(head)?.startsWith('utf-16') && stored.bytes <= maxFileBytes;
-    const file = isUtf16 ? createMemoryFile(stored.path, Buffer.from(decodeText(await stored.read()))) : stored;
+    const file = isUtf16 ? createMemoryFile(stored.path, Buffer.from(decodeLeniently(await stored.read()))) : stored;
     const ranges = await logs.addEmbedded(file);
     const size = ranges.reduce((sum, { from, to }) => sum + to - from, 0);
     if (size > maxFileBytes) return reject('larger than 64 MB');

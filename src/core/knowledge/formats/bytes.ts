@@ -58,15 +58,17 @@ export const decodeHead = (head: Buffer): string => decodeLeniently(head);
  * Decodes a file that may be too large to hold in memory, in blocks of whole lines. The first block can be ASCII, so
  * each one is decoded by itself, unless the file starts in UTF-16.
  *
+ * @param allowsDamage - Accepts a few invalid bytes, which logs often have.
  * @throws EncodingError if a block is not text, or its encoding is uncertain.
  */
-export async function* decodeStream(head: Buffer, bytes: Bytes): AsyncGenerator<string> {
+export async function* decodeStream(head: Buffer, bytes: Bytes, allowsDamage = false): AsyncGenerator<string> {
   const encoding = detectEncoding(head);
   if (encoding?.startsWith('utf-16')) {
     const decoder = new TextDecoder(encoding);
     for await (const piece of bytes) yield decoder.decode(piece, { stream: true });
     return;
   }
+  const decode = (block: Buffer) => decodeText(block, allowsDamage ? detectEncoding(block) : undefined);
   let pieces: Uint8Array[] = [];
   let size = 0;
   try {
@@ -78,7 +80,7 @@ export async function* decodeStream(head: Buffer, bytes: Bytes): AsyncGenerator<
       // A very long line is cut at a space, which is not part of any other character.
       const end = block.lastIndexOf('\n') + 1 || block.lastIndexOf(' ') + 1 || block.length;
       pieces = [];
-      yield decodeText(block.subarray(0, end));
+      yield decode(block.subarray(0, end));
       pieces = [block.subarray(end)];
       size = block.length - end;
     }
@@ -87,5 +89,5 @@ export async function* decodeStream(head: Buffer, bytes: Bytes): AsyncGenerator<
     if (pieces.length > 0) yield decodeLeniently(Buffer.concat(pieces));
     throw error;
   }
-  yield decodeText(Buffer.concat(pieces));
+  yield decode(Buffer.concat(pieces));
 }
