@@ -83,7 +83,7 @@ async function* parseUnpacked(file: ContentFile, head: Buffer, bytes: Bytes): Re
 async function* parseText(file: ContentFile, head: Buffer, bytes: Bytes): Results {
   const { path, format: requested, keyColumn, readLinked } = file;
   const format = requested ?? detectFormat(path, decodeHead(head));
-  const text = decodeStream(head, bytes);
+  const text = decodeStream(head, bytes, format === 'log');
   if (format === 'log') yield* parseLog(path, text);
   else if (format === 'csv') yield* parseTickets(path, text, keyColumn);
   else if (format !== 'slack') {
@@ -161,7 +161,12 @@ async function* parseContent(file: ContentFile, bytes: Bytes, expansion: Expansi
   }
 }
 
-const cleanText = (text: string): string => redactText(sanitizeText(text)).toWellFormed().trim();
+/** Where there is no formatting, people strike out text with a combining stroke on each character. */
+const struckCharacter = /.\u0336/gu;
+const cleanText = (text: string): string =>
+  redactText(sanitizeText(text.replace(struckCharacter, '')))
+    .toWellFormed()
+    .trim();
 const cleanLine = (text: string, maxLength: number): string => normalizeLine(cleanText(text), maxLength);
 
 /** Redacts a result and then applies the length limits of a stored document. */

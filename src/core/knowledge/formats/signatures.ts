@@ -19,17 +19,22 @@ export const isImage = (head: Buffer): boolean => imageSignature.test(readStart(
 /** Whether a file is a PDF. Some programs write a byte order mark or empty lines before its header. */
 export const isPdf = (head: Buffer): boolean => /^(\xef\xbb\xbf)?\s*%PDF-/.test(readStart(head));
 
-/** Whether a file starts with the headers of a MIME message. */
-export function isMhtml(head: Buffer): boolean {
+/** Whether a file starts with the headers of a MIME message, and one of them matches. */
+function hasMimeHeader(head: Buffer, header: RegExp): boolean {
   const [headers = ''] = readStart(head).split(/\r?\n\r?\n/, 1);
-  return /^(\xef\xbb\xbf)?[\w-]+:/.test(headers) && /^Content-Type:\s*multipart\/related/im.test(headers);
+  return /^(\xef\xbb\xbf)?[\w-]+:/.test(headers) && header.test(headers);
 }
+
+/** Whether a file is a page with its images in a MIME message. */
+export const isMhtml = (head: Buffer): boolean => hasMimeHeader(head, /^Content-Type:\s*multipart\/related/im);
 
 /** Explains why a known kind of file is not read. */
 export function findRefusal(path: string, head: Buffer): MendgateError | undefined {
   const start = readStart(head);
   if (isImage(head)) return invalidFile('The file is an image', 'Add the document that it shows.');
   if (start.startsWith('{\\rtf')) return invalidFile('Rich Text Format is not read', 'Save the file as .docx.');
+  if (hasMimeHeader(head, /^Content-(Type:\s*multipart\/(mixed|alternative)|Transfer-Encoding:\s*(base64|quoted))/im))
+    return invalidFile('The file is an encoded email message', 'Save it as HTML, PDF or plain text.');
   if (start.startsWith('ustar', 257)) return invalidFile('Tar archives are not read', 'Extract it, or use zip.');
   if (!start.startsWith('\xd0\xcf\x11\xe0')) return undefined;
   // Office keeps an encrypted document in the container of its old formats.

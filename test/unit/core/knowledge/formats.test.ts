@@ -56,6 +56,12 @@ test.each([
   });
 });
 
+test('only a log may have a stray byte', async () => {
+  const bytes = Buffer.concat([Buffer.from('ERROR Größe '), Buffer.from([0xe9, 0x0a])]);
+  expect((await parse('a.log', bytes)).errors).toEqual([]);
+  expect((await parse('a.md', bytes)).errors).toEqual([expect.stringContaining('Save it as UTF-8')]);
+});
+
 test('reports broken rows by line and keeps the others', async () => {
   const rows = [
     'Issue key,Summary,Comment,Comment',

@@ -33,6 +33,14 @@ export function createPlaceholderTest(source: string): (tag: string) => boolean 
   };
 }
 
+/** A browser strikes out all text up to `</s>`, while the library stops where the enclosing element ends. */
+const continueStrikes = (html: string): string =>
+  html.replace(/<(s|strike)[\s>].*?(?:(<\/\1>)|(?=<\1[\s>])|$)/gis, (range, _name, end?: string) =>
+    end === undefined
+      ? range
+      : range.replace(/(?<=>)(\s*)([^<]*)/g, (_run, space, text) => space + (text && `<s>${text}</s>`)),
+  );
+
 class ShallowHandler extends DomHandler {
   override onopentag(name: string, attributes: Record<string, string>): void {
     if (this.tagStack.length > maxDepth)
@@ -52,7 +60,7 @@ export function parseHtml(html: string): Document {
     data !== undefined || isPlaceholder(match) ? escapeHtml(data ?? match) : match,
   );
   const handler = new ShallowHandler();
-  new Parser(handler, { recognizeSelfClosing: true }).end(escaped);
+  new Parser(handler, { recognizeSelfClosing: true }).end(continueStrikes(escaped));
   return handler.root;
 }
 

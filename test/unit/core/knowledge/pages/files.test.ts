@@ -44,6 +44,8 @@ test.each([
   ['commands outside code', 'a.md', 'rm /a/*.log /b/*.gz; DROP TABLE <table>; cp ~/a:~/b', undefined],
   ['a command with a pipe in a table', 'a.md', '| a |\n|-|\n| `ps | grep b` |', undefined],
   ['a panel of MkDocs', 'a.md', '!!! danger\n\n    a ~~b~~\nc', '> !!! danger\n> a\n\nc'],
+  ['only the text around a strike across paragraphs', 'a.md', 'a <s>b\n\nc\n\nd</s> e', 'a\n\ne'],
+  ['only the text without combining strokes', 'a.txt', 'a b\u0336c\u0336d', 'a d'],
   ['the numbers of steps', 'a.md', '1. a\n2. ~~b~~\n3. c', '1. a\n3. c'],
   ['the text of a struck-out heading apart', 'a.md', '## A\na\n## ~~B~~\nb', '[A] a\n[(struck-out heading)] b'],
   ['a heading that is too long for a title', 'a.md', `## ${'a '.repeat(101)}b\nc`, /a b\n\nc$/],
@@ -150,6 +152,7 @@ test.each([
   ['bomb.docx', 'zip bomb', buildDocx({ body: ' '.repeat(4_000_000) })],
   ['sheet.xlsx', 'table as CSV', zipSync({ '[Content_Types].xml': strToU8('<Types/>') })],
   ['utf-32.md', 'Save it as UTF-8', Buffer.from('fffe00006100000062000000', 'hex')],
+  ['mail.eml', 'encoded email', 'From: a@example.com\nContent-Transfer-Encoding: base64\n\nRml4'],
   ['notes.rtf', 'Rich Text', '{\\rtf1 \\strike a}'],
   ['deep.html', 'nests more than', '<div class="a">'.repeat(2000)],
 ])('refuses %s with the cause', async (path, cause, content) => {
