@@ -7,6 +7,7 @@ import { Option } from 'commander';
 import type * as z from 'zod';
 import { formatIssues, MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import { DocumentType, isSampleDocument, type KnowledgeDocument } from '../../contracts/knowledge/document.ts';
+import type { KnowledgeFile } from '../../contracts/knowledge/file.ts';
 import { FileFormat } from '../../contracts/knowledge/format.ts';
 import { type EmbeddingStatus, FileOptions } from '../../contracts/knowledge/ingestion.ts';
 import { SearchRequest, type SearchResult } from '../../contracts/knowledge/search.ts';
@@ -40,6 +41,8 @@ type AddOptions = LabelOptions & { parser?: string; title?: string; keyColumn?: 
 /** Table layout takes quadratic time. */
 const maxTableRows = 1000;
 const pageSize = 100;
+/** Counting reads every document, so a larger removal is checked less often. One wait removes fewer than this many. */
+const documentsPerWait = 400;
 
 const typeOption = (description: string) => new Option('--type <type>', description).choices(DocumentType.options);
 const noWaitOption = new Option('--no-wait', 'Return once keyword search works, without waiting for vectors');
@@ -333,12 +336,15 @@ async function remove(client: KnowledgeClient, names: string[], commandPrefix: s
       `no document matches ${unknown}`,
       `Nothing was removed. Use an ID or path from \`${commandPrefix} knowledge list\`.`,
     );
-  for (const { id } of documents) await client.call('remove-knowledge-document', { params: { document: id } });
-  for (const { id, path } of documents) await waitForRemoval(client, path, () => countDocument(client, id));
-  for (const { path, project } of files) {
-    await client.call('remove-knowledge-file', { body: { path, project } });
-  }
-  const keys = new Set(files.map(getFileKey));
+  // Removing or listing a file reads every document, so a file that is one document is removed by its ID.
+  const byPath = new Map(before.map((document) => [getFileKey(document), document]));
+  const findPage = (file: KnowledgeFile) => (file.documents === 1 ? byPath.get(getFileKey(file)) : undefined);
+  const single = new Set([...documents, ...files.flatMap((file) => findPage(file) ?? [])]);
+  const others = files.filter((file) => findPage(file) === undefined);
+  for (const { id } of single) await client.call('remove-knowledge-document', { params: { document: id } });
+  for (const { id, path } of single) await waitForRemoval(client, path, () => countDocument(client, id));
+  for (const { path, project } of others) await client.call('remove-knowledge-file', { body: { path, project } });
+  const keys = new Set(others.map(getFileKey));
   await waitForRemoval(client, names.join(', '), async () =>
     (await listFiles(client)).reduce((sum, file) => sum + (keys.has(getFileKey(file)) ? file.documents : 0), 0),
   );
@@ -362,7 +368,7 @@ async function waitForRemoval(client: KnowledgeClient, name: string, count: () =
   for (let left = await count(); left > 0;) {
     if (timeout.aborted)
       throw new MendgateError('Unavailable', `${name} has not been removed yet`, 'Check the server log, then retry.');
-    await client.wait('ingestion');
+    for (let waited = 0; waited < left; waited += documentsPerWait) await client.wait('ingestion');
     const previous = left;
     left = await count();
     if (left < previous) timeout = AbortSignal.timeout(300_000);

@@ -29,8 +29,9 @@ export async function* scanDocuments(
   store: Pick<Store, 'query'>,
   tenant: string,
   pageSize = 200,
+  cursor?: string,
 ): AsyncGenerator<Stored<DocumentRecord>> {
-  let after: string | undefined;
+  let after = cursor;
   do {
     const page = await store.query({ pk: documentPartition(tenant), limit: pageSize, ...(after && { after }) });
     yield* parseList(schemas.document, page.items);

@@ -76,16 +76,24 @@ export async function requestFileRemoval(
   );
 }
 
-/** Removes a file from one page of documents, and queues the next. A ticket stays while another export has it. */
+/**
+ * Removes a file from its next documents. A ticket stays while another export has it. A further message is queued only
+ * if the file has more documents, because it would otherwise remove a later upload with the same path.
+ */
 export async function removeFileFromNextPage(ports: RemovalPorts, message: RemovalMessage): Promise<void> {
-  const { tenant, file, cursor: after } = message;
-  const query = { pk: documentPartition(tenant), limit: documentsPerRemoval, ...(after && { after }) };
-  const { items, cursor } = await ports.store.query(query);
-  for (const stored of parseList(schemas.document, items).filter(({ value }) => isInFile(value, file))) {
+  const { tenant, file } = message;
+  const found: Stored<DocumentRecord>[] = [];
+  for await (const stored of scanDocuments(ports.store, tenant, documentsPerRemoval, message.cursor)) {
+    if (isInFile(stored.value, file)) found.push(stored);
+    if (found.length > documentsPerRemoval) break;
+  }
+  const page = found.slice(0, documentsPerRemoval);
+  for (const stored of page) {
     const others = listFilesOf(stored.value).filter((path) => path !== file.path);
     await (others.length === 0 ? removeDocument(ports, tenant, stored) : moveTicket(ports, tenant, stored, others));
   }
-  if (cursor !== undefined) await ports.knowledgeJobs.send(JSON.stringify({ ...message, cursor }));
+  if (found.length > page.length)
+    await ports.knowledgeJobs.send(JSON.stringify({ ...message, cursor: page.at(-1)?.key.sk }));
 }
 
 /** Makes a ticket cite the latest of the exports that remain. */

@@ -15,15 +15,18 @@ import { deriveNamesakeId, identifyChunks, isTicketId, listFilesOf } from './ide
  */
 export function isSameTicket(stored: DocumentRecord, ticket: KnowledgeDocument, input: UploadedFile): boolean {
   const { title, metadata, source } = stored.document;
-  if (input.source === source || title === ticket.title) return true;
+  const hasSameTitle = title === ticket.title;
+  // A ticket without a title is named by its key.
+  if (input.source === source || (hasSameTitle && title !== metadata.id)) return true;
+  const hasPrefix = /\p{L}/u.test(metadata.id ?? '');
   const [before, after] = [metadata.created, ticket.metadata.created].map((time) => time && readTime(time));
   if (before && after && (before.dayFirst ?? before.monthFirst) && (after.dayFirst ?? after.monthFirst)) {
-    // Exports can be in different time zones.
-    const isClose = (a = Number.NaN, b = Number.NaN) => Math.abs(a - b) < 86_400_000;
+    // Exports can be in different time zones, but two trackers often reach the same number on one day.
+    const tolerance = hasPrefix ? 86_400_000 : 60_000;
+    const isClose = (a = Number.NaN, b = Number.NaN) => Math.abs(a - b) < tolerance;
     return dateOrders.some((order) => isClose(before[order], after[order]));
   }
-  const hasPrefix = /\p{L}/u.test(metadata.id ?? '');
-  return hasPrefix || (!input.keepExisting && listFilesOf(stored).includes(input.path));
+  return hasSameTitle || hasPrefix || (!input.keepExisting && listFilesOf(stored).includes(input.path));
 }
 
 /** Gives a ticket another ID if its own belongs to a ticket of another tracker. */

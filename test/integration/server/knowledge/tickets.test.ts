@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { DocumentList, KnowledgeFileList } from '../../../../src/contracts/api/knowledge.ts';
 import { isJobFinished, KnowledgeJob } from '../../../../src/contracts/knowledge/ingestion.ts';
 import { scanDocuments } from '../../../../src/core/knowledge/documents.ts';
+import { removeFileFromNextPage } from '../../../../src/core/knowledge/files.ts';
 import { deriveDocumentId } from '../../../../src/core/knowledge/ingestion/identity.ts';
 import { schemas, updateItem } from '../../../../src/core/platform/store/schemas.ts';
 import { startTestServer } from '../../../support/server/http.ts';
@@ -47,6 +48,14 @@ async function setUp() {
       await call('POST', 'files/remove', { path });
       await server.drain();
     },
+    /** Handles one message of a removal, and returns those that it queues. */
+    async removeNextPage(path: string, cursor?: string) {
+      const queued: { cursor?: string }[] = [];
+      const send = async (message: string) => void queued.push(JSON.parse(message));
+      const ports = { ...server.ports, knowledgeJobs: { ...server.ports.knowledgeJobs, send } };
+      await removeFileFromNextPage(ports, { kind: 'remove-file', tenant, file: { path }, ...(cursor && { cursor }) });
+      return queued;
+    },
     titles: async () =>
       DocumentList.parse(await call('GET', 'documents'))
         .items.map(({ title }) => title)
@@ -76,6 +85,24 @@ test('tickets of two trackers stay apart, whether or not the user names them', a
   await add('desk.csv', 'ID,Title\n17,Printer jams', { source: 'desk' });
   await add('desk (1).csv', 'ID,Title\n17,Printer burns', { source: 'desk' });
   expect(await titles()).toEqual(['17: Login fails', '17: Printer burns', '17: Replica lags']);
+});
+
+test('tickets that two trackers numbered alike on one day stay apart, also without titles', async () => {
+  const { add, titles } = await setUp();
+  await add('web.csv', 'ID,Title,Created\n1,Login fails,2026-03-01 10:00\n2,,2026-03-01 11:00');
+  await add('data.csv', 'ID,Title,Created\n1,Replica lags,2026-03-01 12:00\n2,,2026-05-01 11:00');
+  expect(await titles()).toEqual(['1: Login fails', '1: Replica lags', '2', '2']);
+});
+
+test('the removal of a file queues nothing after its last document, which could remove a later upload', async () => {
+  const { add, removeNextPage, files } = await setUp();
+  await add('page.md', '# Page\n\nText');
+  await add('Jira.csv', jira(...Array.from({ length: 201 }, (_, index) => `OPS-${index},Disk full,`)));
+  expect(await removeNextPage('page.md')).toEqual([]);
+  const [next] = await removeNextPage('Jira.csv');
+  expect(await files()).toMatchObject([{ path: 'Jira.csv', documents: 1 }]);
+  expect(await removeNextPage('Jira.csv', next?.cursor)).toEqual([]);
+  expect(await files()).toEqual([]);
 });
 
 test('an export without a known key column changes nothing until the user names the column', async () => {
