@@ -1,3 +1,4 @@
+import type { ReadFailure } from '../../contracts/diagnosis/evidence.ts';
 import { type Kind, kinds } from '../../contracts/kubernetes/core.ts';
 import { decodeText } from '../../text/decode.ts';
 import { shortenAround } from '../../text/excerpt.ts';
@@ -19,10 +20,14 @@ export interface Coverage {
   getError(kind: Kind, namespace: string | undefined): string | undefined;
 }
 /** A kind that was not collected in a namespace. */
-export interface CoverageGap {
+export interface CoverageGap extends ReadFailure {
   kind: Kind;
   namespace: string;
-  reason: string;
+}
+
+function toFailure(error: string | undefined): ReadFailure {
+  if (error === undefined) return { cause: 'uncollected', reason: 'not in the snapshot' };
+  return error === 'forbidden' ? { cause: error, reason: error } : { reason: error };
 }
 
 /** Creates an empty coverage tracker. */
@@ -62,7 +67,7 @@ export function createCoverage(): Coverage {
           ? []
           : candidates
               .filter((namespace) => !names.has(namespace))
-              .map((namespace) => ({ kind, namespace, reason: getError(kind, namespace) ?? 'not in the snapshot' })),
+              .map((namespace) => ({ kind, namespace, ...toFailure(getError(kind, namespace)) })),
       ),
   };
 }

@@ -17,7 +17,6 @@ import type { Cluster, ResourceType } from '../../core/platform/ports/cluster.ts
 import type { EvidenceClient } from '../../core/platform/ports/evidence-sources.ts';
 import { splitKubeletTimestamps } from '../../shared/kubernetes/log-timestamps.ts';
 import { decodeLeniently, decodeText, detectEncoding } from '../../text/decode.ts';
-import { parseGapReason } from '../../views/diagnosis/gaps.ts';
 import { citeFile, citeQuery, toEvidenceGap } from '../../views/diagnosis/provenance.ts';
 import { expandArchives } from './archives.ts';
 import { createCoverage, parseCollectionErrors } from './coverage.ts';
@@ -117,9 +116,9 @@ async function readCluster(files: readonly SnapshotFile[], unreadable: EvidenceG
   const unlisted = coverage.findGaps([...namespaces].sort(byCodePoint));
   // A namespace with no data at all was excluded deliberately.
   const coveredNamespaces = new Set(coverage.namespaces());
-  for (const { kind, namespace, reason } of unlisted)
+  for (const { kind, namespace, ...failure } of unlisted)
     if (coveredNamespaces.has(namespace) || coverage.getError(kind, namespace) !== undefined)
-      unreadable.push(toEvidenceGap(citeQuery({ verb: 'list', kind, namespace }), reason));
+      unreadable.push(toEvidenceGap(citeQuery({ verb: 'list', kind, namespace }), failure));
   const sorted = [...objects].sort(([a], [b]) => byCodePoint(a, b)).map(([, object]) => object);
 
   return {
@@ -267,10 +266,8 @@ const toDatabaseSource = ({ result, catalog, ...database }: DatabaseRead): Evide
   ...(catalog && { readCatalog: async () => catalog }),
   async readDatabase() {
     if (result.is !== 'unknown') return result;
-    const { detail } = parseGapReason(result.reason);
-    const error = new MendgateError('Unavailable', detail, 'That was when the snapshot was taken.');
-    error.extra.evidenceSource = database.engine;
-    throw error;
+    const extra = { evidenceSource: database.engine, isRecorded: true };
+    throw new MendgateError('Unavailable', result.reason, 'That was when the snapshot was taken.', extra);
   },
 });
 

@@ -168,10 +168,12 @@ export async function writeSnapshot(
 
   async function writeCustomResources(): Promise<void> {
     const skip = (source: string, error: unknown): undefined => {
+      const reason = error instanceof MendgateError ? error.code.toLowerCase() : 'failed';
       manifest.unreadable.push({
         source,
         ref: { type: 'custom-resources' },
-        reason: error instanceof MendgateError ? error.code.toLowerCase() : 'failed',
+        ...((reason === 'forbidden' || reason === 'unauthorized') && { cause: reason }),
+        reason,
       });
     };
     const list = async (namespace?: string) =>

@@ -1,6 +1,7 @@
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
+import { isUncollected } from '../../contracts/diagnosis/evidence.ts';
 import { addPeriod, sanitizeLine } from '../../text/text.ts';
-import { isUnexplained, parseGapReason, parseUnexplainedGap } from '../../views/diagnosis/gaps.ts';
+import { getUnexplained, isUnexplained } from '../../views/diagnosis/gaps.ts';
 import { refersTo } from '../../views/diagnosis/provenance.ts';
 import { formatEvidence, formatTarget } from './finding.ts';
 import { type FormatOptions, formatSection, verbatim } from './screen.ts';
@@ -29,7 +30,7 @@ export function formatUnexplained(gaps: readonly EvidenceGap[], options: FormatO
         node === undefined
           ? observations
           : observations.filter(({ ref }) => !refersTo(ref, { kind: 'Node', name: node }));
-      const { object, symptoms } = parseUnexplainedGap(gap);
+      const { object, symptoms } = getUnexplained(gap);
       return [
         `   ${formatTarget(object)}`,
         ...formatSection('Symptoms', humanizeTimes(symptoms, options.at).split('\n').map(sanitizeLine), options),
@@ -54,17 +55,17 @@ interface GapCategory {
   hint?: string;
 }
 
-function categorizeGap({ ref, reason }: EvidenceGap): GapCategory {
-  const { is } = parseGapReason(reason);
-  if (is === 'forbidden' || is === 'unauthorized')
+function categorizeGap(gap: EvidenceGap): GapCategory {
+  const { ref, cause, reason } = gap;
+  if (cause === 'forbidden' || cause === 'unauthorized')
     return ref?.type === 'signals'
       ? { label: 'refused by the evidence source', hint: "Check the source's credential, such as --prometheus-token." }
       : { label: 'permission denied', hint: 'Grant read access: mendgate clusters manifests | kubectl apply -f -' };
-  if (is === 'uncollected')
+  if (isUncollected(gap))
     return { label: 'not in the snapshot', hint: 'Take a complete snapshot: mendgate snapshot DIR --context NAME' };
   if (ref?.type === 'file' && ref.path) return { label: 'unreadable files' };
   // The failure of a source is whole sentences, with a hint.
-  if (is === 'source_failed') return { label: `${addPeriod(sanitizeLine(reason).slice(0, 1000))} Missing` };
+  if (cause === 'source_failed') return { label: `${addPeriod(sanitizeLine(reason).slice(0, 1000))} Missing` };
   return { label: sanitizeLine(reason).slice(0, 200) };
 }
 

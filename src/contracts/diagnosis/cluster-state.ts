@@ -8,7 +8,7 @@ import { ProbeEvidence } from '../probes/evidence.ts';
 import { Target } from '../remediation/plan.ts';
 import { AddressCheck } from './address-check.ts';
 import { DatabaseRead } from './databases.ts';
-import { FailedRead, LogStore } from './evidence.ts';
+import { FailedRead, LogStore, ReadFailure } from './evidence.ts';
 import { RefusedWrite } from './refused-write.ts';
 import { ExternalCheck, MetricSeries, SignalType, TraceEdge } from './signals.ts';
 
@@ -29,7 +29,7 @@ export const EvidenceQuery = z.discriminatedUnion('verb', [
 export type EvidenceQuery = z.infer<typeof EvidenceQuery>;
 
 /** Why a source's items are missing, with one reason for each. */
-const gaps = z.array(z.string()).optional();
+const gaps = z.array(z.union([ReadFailure, z.string()])).optional();
 
 /** A record of a folded log: a line with its stack trace, if it has one. */
 const LogSample = z.strictObject({
@@ -83,9 +83,10 @@ export const QueryResult = z.discriminatedUnion('is', [
     items: z.array(Change),
     /** Why some changes may be missing. */
     incomplete: z.string().optional(),
+    cause: ReadFailure.shape.cause,
   }),
   z.strictObject({ is: z.literal('absent') }),
-  z.strictObject({ is: z.literal('unknown'), reason: z.string() }),
+  z.strictObject({ is: z.literal('unknown'), ...ReadFailure.shape }),
 ]);
 export type QueryResult = z.infer<typeof QueryResult>;
 

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { Instant } from '../common/time.ts';
+import { ReadFailure } from './evidence.ts';
 
 /** Which database a source reads. */
 export const DatabaseIdentity = z.strictObject({
@@ -137,7 +138,7 @@ export const DatabaseRead = z.strictObject({
     ...DatabaseActivity.options,
     z.strictObject({
       is: z.literal('unknown'),
-      reason: z.string(),
+      ...ReadFailure.shape,
       /** Only the evidence that earlier versions stored has this. */
       answeredAt: Instant.optional(),
     }),

@@ -61,6 +61,36 @@ export const EvidenceLine = z.strictObject({ id: z.string(), ...CitedLine.shape,
 export type EvidenceLine = z.infer<typeof EvidenceLine>;
 nameSchema({ EvidenceLine }, 'An observation and its source.');
 
+/** Why something was not read. `reason` says it for people, and `cause` for code. */
+export const ReadFailure = z.strictObject({
+  /** Absent for any other cause, and in what earlier versions stored. `uncollected` is what a snapshot lacks. */
+  cause: z
+    .enum(['not_requested', 'uncollected', 'not_served', 'forbidden', 'unauthorized', 'unavailable', 'source_failed'])
+    .optional(),
+  reason: z.string(),
+  /** The error of a server that is unavailable, or the symptoms of an object with no known cause. */
+  detail: z.string().optional(),
+});
+export type ReadFailure = z.infer<typeof ReadFailure>;
+
+/** Whether the data was never asked for, or a snapshot or simulation does not have it. */
+export const isUncollected = ({ cause }: ReadFailure): boolean => cause === 'not_requested' || cause === 'uncollected';
+
+/** Whether a read was tried and failed, as opposed to data that was not collected or that the cluster does not have. */
+export const isFailedRead = (failure: ReadFailure): boolean =>
+  !isUncollected(failure) && failure.cause !== 'not_served';
+
+/** Returns only the failure of a result. A text alone is a failure without a cause. */
+export function toReadFailure(failure: ReadFailure | string): ReadFailure {
+  if (typeof failure === 'string') return { reason: failure };
+  const { cause, reason, detail } = failure;
+  return { ...(cause && { cause }), reason, ...(detail && { detail }) };
+}
+
+/** Returns the first gap that the failure of an evidence source left. */
+export const findSourceFailure = (gaps: readonly (ReadFailure | string)[] = []): ReadFailure | undefined =>
+  gaps.map(toReadFailure).find(({ cause }) => cause === 'source_failed');
+
 /** What could not be read, and why. `source` names it for people, and `ref` for code. */
-export const FailedRead = z.strictObject({ source: z.string(), ref: EvidenceRef.optional(), reason: z.string() });
+export const FailedRead = z.strictObject({ source: z.string(), ref: EvidenceRef.optional(), ...ReadFailure.shape });
 export type FailedRead = z.infer<typeof FailedRead>;

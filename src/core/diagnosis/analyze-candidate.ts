@@ -1,5 +1,6 @@
 import type { EvidenceQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult, EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
+import { isUncollected } from '../../contracts/diagnosis/evidence.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { sanitizeLine } from '../../text/text.ts';
@@ -9,7 +10,6 @@ import { listRelatedReports } from '../evidence/cluster/controllers/custom-resou
 import { isWorkloadKind } from '../evidence/cluster/workloads/kinds.ts';
 import { getWorkloadView, type WorkloadView } from '../evidence/cluster/workloads/workload-view.ts';
 import { toGap } from '../evidence/state/cluster-state.ts';
-import { isUncollected } from '../evidence/state/uncollected.ts';
 import type { CauseResult, ClusterState } from '../evidence/types.ts';
 import type { Cause } from './causes/cause.ts';
 import { withOutdatedInstance } from './causes/fixes/outdated-instance.ts';
@@ -94,7 +94,7 @@ function filterRelevantGaps(
   analyses: readonly AnalysisResult[],
   view: WorkloadView | undefined,
 ): EvidenceGap[] {
-  return gaps.filter(({ reason }) => !isUncollected(reason) || (isUnhealthy({ view }) && analyses.every(isSymptom)));
+  return gaps.filter((gap) => !isUncollected(gap) || (isUnhealthy({ view }) && analyses.every(isSymptom)));
 }
 
 /**

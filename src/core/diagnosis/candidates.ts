@@ -1,4 +1,6 @@
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
+import type { ReadFailure } from '../../contracts/diagnosis/evidence.ts';
+import { isUncollected } from '../../contracts/diagnosis/evidence.ts';
 import { type Kind, type KubeObject, kinds } from '../../contracts/kubernetes/core.ts';
 import { citeObject, toEvidenceGap } from '../../views/diagnosis/provenance.ts';
 import { listCustomWorkloads } from '../evidence/cluster/workloads/custom-workloads.ts';
@@ -10,7 +12,6 @@ import { workloadSelectsPod } from '../evidence/cluster/workloads/ownership.ts';
 import { listMissingServices } from '../evidence/graph/inferred-edges.ts';
 import { toGap } from '../evidence/state/cluster-state.ts';
 import { parsePods, parseReplicaSets } from '../evidence/state/parse.ts';
-import { isUncollected } from '../evidence/state/uncollected.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import { getScopeNamespace, type Scope } from './scope.ts';
 
@@ -36,7 +37,7 @@ export function findCandidates(
       candidates.push(...filterTopLevel(listed.objects));
     } else {
       candidates.push(...inferWorkloads(cluster, kind, namespace));
-      if (isReportableGap(kind, listed.reason, namespace)) gaps.push(toGap(listed));
+      if (isReportableGap(kind, listed, namespace)) gaps.push(toGap(listed));
     }
   }
   candidates.push(...listCustomWorkloads(cluster, namespace));
@@ -72,5 +73,5 @@ function excludeAdoptedPods(candidates: readonly KubeObject[]): KubeObject[] {
 }
 
 /** Ignores cluster-scoped kinds in a namespaced diagnosis, because the user often lacks permission to list them. */
-const isReportableGap = (kind: Kind, reason: string, namespace: string | undefined): boolean =>
-  kind === 'Deployment' || (!isUncollected(reason) && (namespace === undefined || kinds[kind].namespaced));
+const isReportableGap = (kind: Kind, failure: ReadFailure, namespace: string | undefined): boolean =>
+  kind === 'Deployment' || (!isUncollected(failure) && (namespace === undefined || kinds[kind].namespaced));

@@ -1,10 +1,11 @@
 // Why a diagnosis without a finding is still not "healthy". Nothing is planned for these doubts.
 
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
+import { isFailedRead } from '../../contracts/diagnosis/evidence.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { addPeriod } from '../../text/text.ts';
-import { buildUnexplainedGap, isFailedRead, parseGapReason } from '../../views/diagnosis/gaps.ts';
+import { buildUnexplainedGap } from '../../views/diagnosis/gaps.ts';
 import { citeQuery, toCitedLine, toEvidenceGap } from '../../views/diagnosis/provenance.ts';
 import { getServicesByName } from '../evidence/cluster/network/resolve.ts';
 import { selectsWorkload } from '../evidence/cluster/network/services.ts';
@@ -88,7 +89,7 @@ function describeMissingMetrics(cluster: ClusterState, view: WorkloadView): stri
   const source = cluster.signals('metrics', view.namespace);
   const effect = 'so traffic, errors, latency and saturation were not checked.';
   // A failed read is an evidence gap.
-  if (source.is === 'unknown' && isFailedRead(source.reason)) return undefined;
+  if (source.is === 'unknown' && isFailedRead(source)) return undefined;
   if (source.is !== 'found') return `No metrics source is connected, ${effect} Add an evidence source to the cluster.`;
   const name = `${view.kind} ${view.name}`;
   const isRecent = ({ current }: Metric) => current !== undefined;
@@ -129,9 +130,13 @@ const listCutLogs = (
 /** A change can explain an alert that nothing else shows. A history that is only short, or not kept, is no gap. */
 function listHistoryGaps({ cluster, namespace }: Graph): EvidenceGap[] {
   const changes = cluster.signals('changes', namespace);
-  const reason = changes.is === 'found' ? changes.incomplete : changes.is === 'unknown' ? changes.reason : undefined;
-  return reason !== undefined && isFailedRead(reason) && parseGapReason(reason).is !== 'other'
-    ? [toEvidenceGap(citeQuery({ verb: 'signals', of: 'changes', namespace }), reason)]
+  if (changes.is === 'absent' || changes.cause === undefined) return [];
+  const failure = {
+    cause: changes.cause,
+    reason: changes.is === 'found' ? (changes.incomplete ?? '') : changes.reason,
+  };
+  return isFailedRead(failure)
+    ? [toEvidenceGap(citeQuery({ verb: 'signals', of: 'changes', namespace }), failure)]
     : [];
 }
 

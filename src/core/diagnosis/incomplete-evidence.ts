@@ -3,10 +3,10 @@
 import { type Instant, secondsBetween, toInstant } from '../../contracts/common/time.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { FailedRead } from '../../contracts/diagnosis/evidence.ts';
+import { isFailedRead } from '../../contracts/diagnosis/evidence.ts';
 import type { Pod } from '../../contracts/kubernetes/core.ts';
 import { formatAwsRef } from '../../views/aws/resources.ts';
 import { formatUtcMinute } from '../../views/common/time.ts';
-import { isFailedRead } from '../../views/diagnosis/gaps.ts';
 import { toEvidenceGap } from '../../views/diagnosis/provenance.ts';
 import { type AwsView, findAwsView } from '../evidence/aws/view.ts';
 import { buildLogQueries } from '../evidence/cluster/pods/pod-state.ts';
@@ -62,7 +62,7 @@ function listWorkloadGaps(cluster: ClusterState, view: WorkloadView, onset: Onse
   return [
     ...listUnreadLogs(cluster, view.pods),
     ...(cut?.unread ? [toEvidenceGap(cut.from, cut.unread)] : []),
-    ...reads.flatMap((read) => (read.is === 'unknown' && isFailedRead(read.reason) ? toGap(read) : [])),
+    ...reads.flatMap((read) => (read.is === 'unknown' && isFailedRead(read) ? toGap(read) : [])),
     ...listLateMetrics(`${view.kind} ${view.name}`, times, cluster.at),
   ];
 }
@@ -81,7 +81,7 @@ export function listUnreadLogs(cluster: ClusterState, pods: readonly Pod[]): Fai
     .flatMap((pod) => buildLogQueries(pod, true))
     .map((query) => cluster.logs(query));
   if (logs.some(({ is }) => is === 'found')) return [];
-  return logs.flatMap((log) => (log.is === 'unknown' && isFailedRead(log.reason) ? toGap(log) : [])).slice(0, 1);
+  return logs.flatMap((log) => (log.is === 'unknown' && isFailedRead(log) ? toGap(log) : [])).slice(0, 1);
 }
 
 /** Whether the unread part of a log could show how a failure began or went on. */

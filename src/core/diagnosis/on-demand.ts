@@ -3,9 +3,10 @@
 import type { Alert } from '../../contracts/alerts/alert.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
+import { isUncollected } from '../../contracts/diagnosis/evidence.ts';
 import { addPeriod, sanitizeLine } from '../../text/text.ts';
 import { formatResource } from '../../views/common/resource.ts';
-import { describeGap, parseGapReason } from '../../views/diagnosis/gaps.ts';
+import { describeGap } from '../../views/diagnosis/gaps.ts';
 import { toKubernetesResource } from '../alerts/load-balancers.ts';
 import { type RawDelivery, redactAlert, validateDelivery } from '../alerts/parse-delivery.ts';
 import { collectClusterState } from './collect/collect.ts';
@@ -90,10 +91,7 @@ export function assertAlertsLocated(
   // If pods could not be listed, the alerts may be right. The evidence gaps then say what to fix.
   const hasFailedList = record.reads.some(
     ({ query, result: read }) =>
-      query.verb === 'list' &&
-      query.kind === 'Pod' &&
-      read.is === 'unknown' &&
-      parseGapReason(read.reason).is !== 'uncollected',
+      query.verb === 'list' && query.kind === 'Pod' && read.is === 'unknown' && !isUncollected(read),
   );
   if (hasFailedList) return;
   const missing = new Set(result.unlocated.map(formatResource));

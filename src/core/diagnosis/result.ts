@@ -8,7 +8,7 @@ import {
 } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
-import { isUnexplained, parseUnexplainedGap } from '../../views/diagnosis/gaps.ts';
+import { getUnexplained, isUnexplained } from '../../views/diagnosis/gaps.ts';
 import { discountIncomplete, minGrades, reachesGrade } from './causes/confidence.ts';
 import { getCause } from './causes/registry.ts';
 import { type Decision, explainDecisions } from './decisions.ts';
@@ -90,7 +90,7 @@ export function buildResult(graph: Graph, selection: Selection, alerting: Alerti
   // An idle resource is not unhealthy, although its alert fires.
   const evidenceGaps = listGaps(graph, selection, findings, alerting).filter((gap) => !(idle && isUnexplained(gap)));
   const starting = listStarting(graph, findings, alerting);
-  const unexplained = evidenceGaps.filter(isUnexplained).map((gap) => parseUnexplainedGap(gap).object);
+  const unexplained = evidenceGaps.filter(isUnexplained).map((gap) => getUnexplained(gap).object);
   const observations = listObservations(graph, findings, unexplained, alerting);
   const missingSignals = alerting ? listMissingSignals(graph, selection, alerting) : [];
   return {

@@ -1,10 +1,11 @@
 import canonicalize from 'canonicalize';
 import { type EvidenceQuery, formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
+import { findSourceFailure } from '../../contracts/diagnosis/evidence.ts';
 import { isKnownBuiltInKind } from '../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { OtherKind } from '../../contracts/kubernetes/core.ts';
 import { getOrigin, type Precondition, type Target } from '../../contracts/remediation/plan.ts';
-import { describeGap, isSourceFailure } from '../../views/diagnosis/gaps.ts';
+import { describeGap } from '../../views/diagnosis/gaps.ts';
 import { indexCustomResources } from '../evidence/cluster/controllers/custom-resources.ts';
 import { listCustomWorkloads } from '../evidence/cluster/workloads/custom-workloads.ts';
 import { isLongRunning } from '../evidence/cluster/workloads/kinds.ts';
@@ -138,7 +139,9 @@ const omitHints = ({ lastGoodLimit: _hint, ...facts }: Precondition['facts']) =>
 function getCustomResource(cluster: ClusterState, target: Target): ReturnType<ClusterState['get']> {
   const source = toTargetKey(target);
   const object = indexCustomResources(cluster, target.namespace).get(source);
-  return object === undefined ? { is: 'unknown', source, reason: 'not collected' } : { is: 'found', object };
+  return object === undefined
+    ? { is: 'unknown', source, cause: 'not_requested', reason: 'not collected' }
+    : { is: 'found', object };
 }
 
 /** Custom workload kinds are not listed, so their existence is inferred from their pods. */
@@ -240,9 +243,9 @@ const withoutPartialSignals = (cluster: ClusterState): ClusterState => ({
   ...cluster,
   signals(of, namespace) {
     const result = cluster.signals(of, namespace);
-    const reason = result.is === 'found' ? result.gaps?.find(isSourceFailure) : undefined;
-    return reason === undefined
+    const failure = result.is === 'found' ? findSourceFailure(result.gaps) : undefined;
+    return failure === undefined
       ? result
-      : { is: 'unknown', source: formatQuery({ verb: 'signals', of, namespace }), reason };
+      : { is: 'unknown', source: formatQuery({ verb: 'signals', of, namespace }), ...failure };
   },
 });

@@ -7,7 +7,7 @@ import type { AddressCheck } from '../../contracts/diagnosis/address-check.ts';
 import type { LogResult } from '../../contracts/diagnosis/cluster-state.ts';
 import type { DatabaseRead } from '../../contracts/diagnosis/databases.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
-import type { FailedRead } from '../../contracts/diagnosis/evidence.ts';
+import type { FailedRead, ReadFailure } from '../../contracts/diagnosis/evidence.ts';
 import type { RefusedWrite } from '../../contracts/diagnosis/refused-write.ts';
 import type { SignalItem, SignalType } from '../../contracts/diagnosis/signals.ts';
 import type { AnyKind, KubeObject, ObjectRef } from '../../contracts/kubernetes/core.ts';
@@ -67,7 +67,13 @@ export interface ClusterState {
     type: S,
     namespace: string | undefined,
   ):
-    | { is: 'found'; items: readonly SignalItem<S>[]; incomplete?: string | undefined; gaps?: string[] | undefined }
+    | {
+        is: 'found';
+        items: readonly SignalItem<S>[];
+        incomplete?: string | undefined;
+        cause?: ReadFailure['cause'];
+        gaps?: (ReadFailure | string)[] | undefined;
+      }
     | { is: 'absent' }
     | UnknownResult;
 }

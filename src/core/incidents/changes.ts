@@ -7,7 +7,6 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import { formatObjectRef } from '../../contracts/kubernetes/core.ts';
 import { buildChangeReport, toChangeView } from '../../views/changes/report.ts';
 import { formatKind } from '../../views/common/resource.ts';
-import { parseGapReason } from '../../views/diagnosis/gaps.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem, skipUnreadable } from '../platform/store/read.ts';
@@ -94,11 +93,11 @@ function findClusterChanges(reads: readonly RecordedQuery[]): Found {
   return {
     // The read of each namespace also has the changes to cluster-scoped objects.
     changes: removeCopies(changes),
-    gaps: results
-      .flatMap((result) =>
-        result.is === 'unknown' ? result.reason : (result.is === 'changes' && result.incomplete) || [],
-      )
-      .map((reason) => (parseGapReason(reason).is === 'other' ? reason : `a source could not be read (${reason})`)),
+    gaps: results.flatMap((result) => {
+      const reason = result.is === 'unknown' ? result.reason : result.is === 'changes' && result.incomplete;
+      if (!reason) return [];
+      return 'cause' in result && result.cause ? `a source could not be read (${reason})` : reason;
+    }),
   };
 }
 

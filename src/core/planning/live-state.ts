@@ -8,6 +8,7 @@ import {
   type QueryResult,
   type RecordedQuery,
 } from '../../contracts/diagnosis/cluster-state.ts';
+import { isFailedRead } from '../../contracts/diagnosis/evidence.ts';
 import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
 import { isKnownKind, selectNamespace } from '../../contracts/kubernetes/any-kind.ts';
 import { AnyKind, type Kind, type KubeObject } from '../../contracts/kubernetes/core.ts';
@@ -15,7 +16,6 @@ import type { Target } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { deleteActionId } from '../../contracts/remediation/sequence.ts';
 import { targetsCluster } from '../../contracts/remediation/step.ts';
-import { parseGapReason } from '../../views/diagnosis/gaps.ts';
 import { listRules } from '../actions/action.ts';
 import { listKnown } from '../actions/edit.ts';
 import { dependentKinds } from '../actions/objects/deletion.ts';
@@ -31,7 +31,7 @@ import {
 } from '../actions/safety/evidence.ts';
 import { findScaled, listSaturationLogs } from '../actions/safety/headroom/kubernetes.ts';
 import { readDatabases } from '../diagnosis/collect/databases.ts';
-import { toGapReason } from '../diagnosis/collect/run-queries.ts';
+import { explainReadError } from '../diagnosis/collect/run-queries.ts';
 import { longRunningKinds } from '../evidence/cluster/workloads/kinds.ts';
 import { isDatabaseOnPath } from '../evidence/databases/servers.ts';
 import { toTargetKey } from '../evidence/format.ts';
@@ -200,7 +200,7 @@ async function readLog(cluster: Cluster, log: LogQuery): Promise<RecordedQuery> 
     return { query, result: text === undefined ? { is: 'absent' } : { is: 'text', text } };
   } catch (error) {
     // The kubelet that serves the log may be part of the incident.
-    return { query, result: { is: 'unknown', reason: toGapReason(error) } };
+    return { query, result: { is: 'unknown', ...explainReadError(error) } };
   }
 }
 
@@ -268,9 +268,8 @@ async function readList(cluster: Cluster, { kind, namespace }: ListQuery): Promi
   try {
     return { is: 'objects', objects: await cluster.list(kind, namespace) };
   } catch (error) {
-    const reason = toGapReason(error);
-    const { is } = parseGapReason(reason);
-    if (is !== 'uncollected' && is !== 'forbidden' && is !== 'not_served') throw error;
-    return { is: 'unknown', reason };
+    const failure = explainReadError(error);
+    if (isFailedRead(failure) && failure.cause !== 'forbidden') throw error;
+    return { is: 'unknown', ...failure };
   }
 }

@@ -34,7 +34,6 @@ import { createEvidenceRedactor } from '../../core/platform/common/evidence-reda
 import { assertValidPatterns, withOwnPatterns } from '../../core/platform/common/secrets/own-patterns.ts';
 import type { Cluster, RecordedHistory } from '../../core/platform/ports/cluster.ts';
 import { loadCommandInspector } from '../../core/policy/command-guard/inspector.ts';
-import { parseGapReason } from '../../views/diagnosis/gaps.ts';
 import type { Evidence } from './cluster-file.ts';
 import { createKubeconfigClusters } from './clusters.ts';
 import { type ReplayedVerdict, readIncidentSnapshot, replayVerdict } from './incident-snapshot.ts';
@@ -294,9 +293,9 @@ async function readExport(
 function assertReachable({ source, reads }: ClusterStateRecord): void {
   // An evidence source can be reachable even when the API server is not.
   const clusterReads = reads.filter(({ query }) => query.verb !== 'signals');
-  const failures = clusterReads
-    .flatMap(({ result }) => (result.is === 'unknown' ? parseGapReason(result.reason) : []))
-    .filter(({ is }) => is === 'unavailable');
+  const failures = clusterReads.flatMap(({ result }) =>
+    result.is === 'unknown' && result.cause === 'unavailable' ? result : [],
+  );
   if (failures.length > 0 && failures.length === clusterReads.length)
     throw new MendgateError(
       'Unavailable',

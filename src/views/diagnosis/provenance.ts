@@ -3,6 +3,7 @@
 import { type EvidenceQuery, formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine, EvidenceRef } from '../../contracts/diagnosis/evidence.ts';
+import { type ReadFailure, toReadFailure } from '../../contracts/diagnosis/evidence.ts';
 import type { SignalType } from '../../contracts/diagnosis/signals.ts';
 import { formatObjectRef } from '../../contracts/kubernetes/core.ts';
 
@@ -79,10 +80,10 @@ export const toCitedLine = ({
 });
 
 /** Builds the gap for something that could not be read. */
-export const toEvidenceGap = ({ label, ref }: Provenance, reason: string): EvidenceGap => ({
+export const toEvidenceGap = ({ label, ref }: Provenance, failure: ReadFailure | string): EvidenceGap => ({
   source: label,
   ...(ref && { ref }),
-  reason,
+  ...toReadFailure(failure),
 });
 
 /** Whether a reference is to an object of this kind itself, and not to its log or to a list. */

@@ -19,6 +19,7 @@ import {
   listRecordedIncidents,
 } from '../../../tools/score/diagnosis/dataset.ts';
 import { loadIncident } from '../../../tools/score/diagnosis/replay.ts';
+import { failedRead } from '../../support/builders/failed-read.ts';
 import { clusterRecord, crashLoopStatus, pod } from '../../support/builders/objects.ts';
 
 const fixture = (name: string) => ({ snapshot: join(import.meta.dirname, '../../fixtures/diagnosis', name) });
@@ -29,7 +30,7 @@ const withhold = (record: ClusterStateRecord, sources: RegExp, gapReason: string
   ...record,
   reads: record.reads.map(({ query, result }) => ({
     query,
-    result: sources.test('kind' in query ? query.kind : query.verb) ? { is: 'unknown', reason: gapReason } : result,
+    result: sources.test('kind' in query ? query.kind : query.verb) ? failedRead(gapReason) : result,
   })),
 });
 const gaps = [/^logs$/, /^(logs|Event)$/, /^(logs|ReplicaSet|Job)$/, /^(logs|Deployment|CronJob)$/, /^(?!Pod$)/];
@@ -88,7 +89,7 @@ describe('incomplete snapshots', () => {
     });
     expect(diagnoseAll(record)).toMatchObject({
       healthy: false,
-      evidenceGaps: [{ source: 'custom resources keda.sh', reason: 'forbidden' }],
+      evidenceGaps: [{ source: 'custom resources keda.sh', cause: 'forbidden', reason: 'forbidden' }],
     });
   });
 

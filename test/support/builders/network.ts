@@ -1,5 +1,6 @@
 import { ClusterStateRecord, type RecordedQuery } from '../../../src/contracts/diagnosis/cluster-state.ts';
 import { type Kind, type KubeObject, kinds } from '../../../src/contracts/kubernetes/core.ts';
+import { failedRead } from './failed-read.ts';
 import { collectedAt, container, deployment, log, pod, replicaSetName, running, template } from './objects.ts';
 
 type UnknownRecord = Record<string, unknown>;
@@ -16,7 +17,7 @@ export function cluster(
     const matching = ofKind.get(kind) ?? [];
     return {
       query: { verb: 'list', kind },
-      result: reason === undefined ? { is: 'objects', objects: matching } : { is: 'unknown', reason },
+      result: reason === undefined ? { is: 'objects', objects: matching } : failedRead(reason),
     };
   });
   const record = {

@@ -84,7 +84,7 @@ export function cluster(
     (kind): RecordedQuery => ({
       query: { verb: 'list', kind },
       result: options.unreadable?.includes(kind)
-        ? { is: 'unknown', reason: 'forbidden' }
+        ? { is: 'unknown', cause: 'forbidden', reason: 'forbidden' }
         : { is: 'objects', objects: objects.filter((item) => item.kind === kind) },
     }),
   );

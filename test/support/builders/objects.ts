@@ -4,6 +4,7 @@ import type {
   RecordedQuery,
 } from '../../../src/contracts/diagnosis/cluster-state.ts';
 import { type Kind, type KubeObject, kinds } from '../../../src/contracts/kubernetes/core.ts';
+import { failedRead } from './failed-read.ts';
 
 /**
  * The collection time of all fixtures. The builders produce Kubernetes 1.36 objects and take times in seconds before
@@ -325,7 +326,7 @@ export function clusterRecord(
         kind === 'PodMetrics' && matching.length > 0 && options.unreadable?.PodMetrics === undefined
           ? undefined
           : unreadable[kind as DefaultKind];
-      return { query, result: reason === undefined ? { is: 'objects', objects: matching } : { is: 'unknown', reason } };
+      return { query, result: reason === undefined ? { is: 'objects', objects: matching } : failedRead(reason) };
     },
   );
   return {

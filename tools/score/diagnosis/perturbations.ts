@@ -35,8 +35,9 @@ const getSubject = (query: EvidenceQuery): string =>
 
 const failReads = (subject: string): Edit =>
   editReads(({ query, result }) => {
-    const reason = query.verb === 'signals' ? 'unavailable: timed out' : 'forbidden';
-    return { query, result: getSubject(query) === subject ? { is: 'unknown', reason } : result };
+    const cause = query.verb === 'signals' ? 'unavailable' : 'forbidden';
+    const reason = cause === 'unavailable' ? 'unavailable: timed out' : cause;
+    return { query, result: getSubject(query) === subject ? { is: 'unknown', cause, reason } : result };
   });
 
 /** @param countCopies - How often a line appears afterwards. */

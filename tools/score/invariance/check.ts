@@ -13,7 +13,7 @@ import { isSameTarget } from '../../../src/core/evidence/format.ts';
 import { getClusterState } from '../../../src/core/evidence/state/cluster-state.ts';
 import { listUndoneChanges } from '../../../src/core/planning/recommendation.ts';
 import { loadConfig } from '../../../src/runtime/local/offline-diagnosis.ts';
-import { isUnexplained, parseUnexplainedGap } from '../../../src/views/diagnosis/gaps.ts';
+import { getUnexplained, isUnexplained } from '../../../src/views/diagnosis/gaps.ts';
 import { showFirstScreen } from '../../../test/support/first-screen.ts';
 import { buildAlert, type LoadedRecording } from '../diagnosis/score-perturbed.ts';
 import { unrelatedErrors } from './errors.ts';
@@ -89,7 +89,7 @@ function listFailing({ result: { findings, observations = [], evidenceGaps, star
   const resources = [
     ...findings.flatMap(({ object, affected }) => [object, ...affected]),
     ...observations.map(({ resource }) => resource),
-    ...evidenceGaps.filter(isUnexplained).map((gap) => parseUnexplainedGap(gap).object),
+    ...evidenceGaps.filter(isUnexplained).map((gap) => getUnexplained(gap).object),
     ...starting.map(({ object }) => object),
   ];
   return resources.map(({ name }) => name);

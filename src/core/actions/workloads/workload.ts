@@ -1,4 +1,5 @@
 import { parseInstant } from '../../../contracts/common/time.ts';
+import { isUncollected } from '../../../contracts/diagnosis/evidence.ts';
 import type { Container, Deployment, Kind, KubeObject, Pod, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import { formatResource } from '../../../views/common/resource.ts';
 import { citeObject } from '../../../views/diagnosis/provenance.ts';
@@ -12,7 +13,6 @@ import { isOwner } from '../../evidence/cluster/workloads/ownership.ts';
 import { getDeploymentRevisions, type Revision } from '../../evidence/cluster/workloads/revisions.ts';
 import { getWorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
 import { asRecord, parseReplicaSets } from '../../evidence/state/parse.ts';
-import { isUncollected } from '../../evidence/state/uncollected.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import type { ActionContext, ActionRefusal } from '../action.ts';
 import { findTarget, listKnown } from '../edit.ts';
@@ -34,7 +34,7 @@ export function findWorkload(context: Pick<ActionContext, 'target' | 'cluster'>)
   if (kind === undefined) return { refused: `the pod template of a ${target.kind} cannot be changed` };
   const listed = cluster.list(kind, target.namespace);
   const inferred =
-    listed.is === 'unknown' && isUncollected(listed.reason)
+    listed.is === 'unknown' && isUncollected(listed)
       ? inferWorkloads(cluster, kind, target.namespace).find(({ metadata }) => metadata.name === target.name)
       : undefined;
   const found = inferred === undefined ? findTarget(context) : { object: inferred };

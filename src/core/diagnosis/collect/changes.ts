@@ -137,9 +137,13 @@ export function mergeChanges(
   const reason =
     previous?.is === 'changes' ? previous.incomplete : previous?.is === 'unknown' ? previous.reason : noHistory;
   const incomplete = reason ?? (all.length > maxChanges ? `Only the latest ${maxChanges} are listed.` : undefined);
+  const cause = previous && 'cause' in previous ? previous.cause : undefined;
   const items = all.slice(0, maxChanges);
   return [
     ...reads.filter((read) => read !== existing),
-    { query, result: { is: 'changes', items, ...(incomplete !== undefined && { incomplete }) } },
+    {
+      query,
+      result: { is: 'changes', items, ...(incomplete !== undefined && { incomplete }), ...(cause && { cause }) },
+    },
   ];
 }

@@ -206,9 +206,9 @@ function getUnlistedNamespaceGaps({ cluster, scope }: CollectOptions, kinds: rea
   if (getScopeNamespace(scope) !== undefined) return [];
   return (cluster.missingLists ?? [])
     .filter(({ kind }) => kinds.includes(kind))
-    .map(({ kind, namespace, reason }) => ({
+    .map(({ kind, namespace, ...failure }) => ({
       query: { verb: 'list', kind, namespace },
-      result: { is: 'unknown', reason },
+      result: { is: 'unknown', ...failure },
     }));
 }
 

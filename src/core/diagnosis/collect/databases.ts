@@ -13,7 +13,7 @@ import { maskDefinition } from '../../platform/common/code-masking.ts';
 import { createEvidenceRedactor } from '../../platform/common/evidence-redactor.ts';
 import type { Cluster } from '../../platform/ports/cluster.ts';
 import type { EvidenceClient, SignalBudget } from '../../platform/ports/evidence-sources.ts';
-import { type QueryContext, signalBudget, toGapReason } from './run-queries.ts';
+import { explainReadError, type QueryContext, signalBudget, toGapReason } from './run-queries.ts';
 
 type DatabaseContext = {
   settings: Pick<QueryContext['settings'], 'signals'>;
@@ -56,7 +56,7 @@ export const readDatabases = (
       const budget = getBudget(context);
       return readDatabase({ budget }).then(
         (result) => addCatalog({ ...database, result }, readCatalog, budget, path),
-        (error): DatabaseRead => ({ ...database, result: { is: 'unknown', reason: toGapReason(error) } }),
+        (error): DatabaseRead => ({ ...database, result: { is: 'unknown', ...explainReadError(error) } }),
       );
     }),
   );

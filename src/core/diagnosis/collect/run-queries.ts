@@ -10,8 +10,8 @@ import {
   type RecordedQuery,
 } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
+import { type ReadFailure, toReadFailure } from '../../../contracts/diagnosis/evidence.ts';
 import { highVolumeKinds, type KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { formatSourceFailure } from '../../../views/diagnosis/gaps.ts';
 import { listContainers } from '../../evidence/cluster/pods/pod-state.ts';
 import { parsePods } from '../../evidence/state/parse.ts';
 import { createEvidenceRedactor } from '../../platform/common/evidence-redactor.ts';
@@ -24,30 +24,29 @@ import { correctPodTimes } from './pod-times.ts';
 import { readLogTail } from './read-log.ts';
 import { sanitizeObject, sanitizeSignals } from './sanitize.ts';
 
-/** Converts an error to an evidence gap reason: a stable prefix, followed by the redacted message where useful. */
-export function toGapReason(error: unknown): string {
+/** Returns why a read failed, with the redacted message of its error where that is useful. */
+export function explainReadError(error: unknown): ReadFailure {
   const message = redactText(error instanceof Error ? error.message : String(error)).slice(0, 200);
-  // Snapshots and simulated clusters use these messages for data they do not have.
+  // Snapshots and simulated clusters, which can be remote, use these messages for data they do not have.
   const uncollected = /\bnot (in the snapshot|simulated)\b/.exec(message);
-  if (uncollected !== null) return uncollected[0];
-  if (!(error instanceof MendgateError)) return `failed: ${message}`;
-  const { evidenceSource } = error.extra;
-  if (typeof evidenceSource === 'string')
-    return formatSourceFailure(evidenceSource, `${message}. ${redactText(error.hint)}`);
-  // The API server does not serve this kind, which is normal for optional API groups.
-  if (error.extra.status === 404) return `not served: ${message}`;
-  switch (error.code) {
-    case 'Forbidden':
-      return 'forbidden';
-    case 'Unauthorized':
-      return 'unauthorized';
-    case 'NotFound':
-    case 'Unsupported':
-      return `not served: ${message}`;
-    default:
-      return `${error.code.toLowerCase()}: ${message}`;
+  if (uncollected !== null) return { cause: 'uncollected', reason: uncollected[0] };
+  if (!(error instanceof MendgateError)) return { reason: `failed: ${message}` };
+  const { evidenceSource, isRecorded, status } = error.extra;
+  if (typeof evidenceSource === 'string') {
+    const failure = `${message}. ${redactText(error.hint)}`;
+    return { cause: 'source_failed', reason: isRecorded ? failure : `source ${evidenceSource} failed: ${failure}` };
   }
+  // The API server does not serve this kind, which is normal for optional API groups.
+  if (status === 404 || error.code === 'NotFound' || error.code === 'Unsupported')
+    return { cause: 'not_served', reason: `not served: ${message}` };
+  if (error.code === 'Forbidden') return { cause: 'forbidden', reason: 'forbidden' };
+  if (error.code === 'Unauthorized') return { cause: 'unauthorized', reason: 'unauthorized' };
+  const reason = `${error.code.toLowerCase()}: ${message}`;
+  return error.code === 'Unavailable' ? { cause: 'unavailable', reason, detail: message } : { reason };
 }
+
+/** Says why a read failed. */
+export const toGapReason = (error: unknown): string => explainReadError(error).reason;
 
 const concurrency = 8;
 /** The limits of one read of a source, unless the settings have others. */
@@ -199,7 +198,7 @@ async function runQuery(context: QueryContext, query: EvidenceQuery, listOptions
       case 'custom-resources': {
         const unreadable: EvidenceGap[] = [];
         const objects = await cluster.listCustomResources?.(query.namespace, (source, error) => {
-          unreadable.push({ source, reason: toGapReason(error) });
+          unreadable.push({ source, ...explainReadError(error) });
         });
         return { is: 'objects', objects: (objects ?? []).map(sanitize), ...(unreadable.length > 0 && { unreadable }) };
       }
@@ -212,34 +211,43 @@ async function runQuery(context: QueryContext, query: EvidenceQuery, listOptions
       case 'signals': {
         const { of, namespace } = query;
         const budget = settings.signals ?? signalBudget;
-        const reasons = new Set<string>();
+        const failures = new Map<string, ReadFailure | string>();
         const onIncomplete = (reason: unknown): undefined => {
           rethrowPostponed(reason);
-          reasons.add(typeof reason === 'string' ? redactor.text(reason) : toGapReason(reason));
+          const failure = typeof reason === 'string' ? redactor.text(reason) : explainReadError(reason);
+          failures.set(toReadFailure(failure).reason, failure);
         };
         const readHistory = of === 'changes' ? cluster.readHistory : undefined;
         const [history, reported] = await Promise.all([
-          readHistory?.(namespace).catch((error: unknown) => ({ items: [], incomplete: toGapReason(error) })),
+          readHistory?.(namespace).catch((error: unknown) => {
+            const { cause, reason } = explainReadError(error);
+            return { items: [], incomplete: reason, cause };
+          }),
           // The history is still useful if the source fails.
           cluster.signals
             ?.read(of, { ...(namespace !== undefined && { namespace }), ...signalOptions, at, budget, onIncomplete })
-            .catch((error) => (readHistory || reasons.size > 0 ? onIncomplete(error) : Promise.reject(error))),
+            .catch((error) => (readHistory || failures.size > 0 ? onIncomplete(error) : Promise.reject(error))),
         ]);
         const items = history ? [...history.items, ...(reported ?? [])] : reported;
-        const gaps = [...reasons];
+        const gaps = [...failures.values()];
+        const incomplete = [history?.incomplete, ...failures.keys()].filter(Boolean).join(' ') || undefined;
+        const cause = history?.incomplete ? history.cause : gaps.map(toReadFailure)[0]?.cause;
         if (items === undefined)
-          return gaps.length === 0 ? { is: 'absent' } : { is: 'unknown', reason: gaps.join(' ') };
-        const incomplete = [history?.incomplete, ...gaps].filter(Boolean).join(' ') || undefined;
+          return incomplete === undefined
+            ? { is: 'absent' }
+            : { is: 'unknown', ...(cause && { cause }), reason: incomplete };
         const result = sanitizeSignals(of, items, redactor);
         if (incomplete === undefined) return result;
-        return result.is === 'changes' ? { ...result, incomplete } : ({ ...result, gaps } as QueryResult);
+        return result.is === 'changes'
+          ? { ...result, incomplete, ...(cause && { cause }) }
+          : ({ ...result, gaps } as QueryResult);
       }
     }
   } catch (error) {
     rethrowPostponed(error);
     // The object may have been deleted since it was listed. That is not an evidence gap.
     if (query.verb !== 'list' && error instanceof MendgateError && error.code === 'NotFound') return { is: 'absent' };
-    return { is: 'unknown', reason: toGapReason(error) };
+    return { is: 'unknown', ...explainReadError(error) };
   }
 }
 

@@ -14,7 +14,7 @@ import { hashJson } from '../../platform/store/hash.ts';
 import { keys } from '../../platform/store/keys.ts';
 import { loadItem } from '../../platform/store/read.ts';
 import { schemas, upsertItem } from '../../platform/store/schemas.ts';
-import { toGapReason } from '../collect/run-queries.ts';
+import { explainReadError } from '../collect/run-queries.ts';
 import { isBatchKind, type Observation, observeWorkloads } from './observe.ts';
 import { trackProblems } from './track.ts';
 
@@ -103,6 +103,6 @@ const listObjects = async (client: Cluster, kind: Kind, namespace: string): Prom
   query: { verb: 'list', kind, namespace },
   result: await client.list(kind, namespace, { omitManagedFields: true }).then(
     (objects) => ({ is: 'objects', objects }),
-    (error: unknown) => ({ is: 'unknown', reason: toGapReason(error) }),
+    (error: unknown) => ({ is: 'unknown', ...explainReadError(error) }),
   ),
 });

@@ -1,8 +1,8 @@
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { EvidenceGap, StartingWorkload } from '../../../contracts/diagnosis/diagnosis.ts';
+import { isFailedRead, toReadFailure } from '../../../contracts/diagnosis/evidence.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
-import { isFailedRead, parseGapReason } from '../../../views/diagnosis/gaps.ts';
 import { citeQuery, toEvidenceGap } from '../../../views/diagnosis/provenance.ts';
 import { indexCustomResources } from '../../evidence/cluster/controllers/custom-resources.ts';
 import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
@@ -103,17 +103,16 @@ function analyzeCustomResources(
 function listCustomResourceGaps({ reads }: ClusterStateRecord): EvidenceGap[] {
   const result = reads.find(({ query }) => query.verb === 'custom-resources')?.result;
   if (result?.is === 'objects') return result.unreadable ?? [];
-  if (result?.is !== 'unknown' || parseGapReason(result.reason).is === 'not_served') return [];
-  return [{ source: 'custom resources', reason: result.reason }];
+  if (result?.is !== 'unknown' || result.cause === 'not_served') return [];
+  return [{ source: 'custom resources', ...toReadFailure(result) }];
 }
 
 /** A source may lack the signals of any object, so its gap applies to every scope. */
 const listSourceGaps = ({ reads }: ClusterStateRecord): EvidenceGap[] =>
   reads.flatMap(({ query, result }) => {
     if (query.verb !== 'signals' || query.of === 'changes') return [];
-    const reasons =
-      result.is === 'unknown' ? [result.reason].filter(isFailedRead) : 'gaps' in result ? result.gaps : [];
-    return (reasons ?? []).map((reason) => toEvidenceGap(citeQuery(query), reason));
+    const failures = result.is === 'unknown' ? [result].filter(isFailedRead) : 'gaps' in result ? result.gaps : [];
+    return (failures ?? []).map((failure) => toEvidenceGap(citeQuery(query), failure));
   });
 
 function deduplicateGaps(gaps: readonly EvidenceGap[]): EvidenceGap[] {

@@ -14,7 +14,7 @@ import { createClusterState } from '../../evidence/state/cluster-state.ts';
 import { createEvidenceRedactor } from '../../platform/common/evidence-redactor.ts';
 import type { Cluster } from '../../platform/ports/cluster.ts';
 import type { EvidenceClient, LogSearchResult } from '../../platform/ports/evidence-sources.ts';
-import { type QueryContext, runQueries, signalBudget, toGapReason } from '../collect/run-queries.ts';
+import { explainReadError, type QueryContext, runQueries, signalBudget } from '../collect/run-queries.ts';
 import { sanitizeLog } from '../collect/sanitize.ts';
 import { type AlertingPod, type LogRequest, listAlertingPodLogs } from './requests.ts';
 
@@ -112,7 +112,7 @@ async function searchStores({ cluster, settings }: StoreContext, request: LogReq
   for (const result of results) if (result.status === 'rejected') rethrowPostponed(result.reason);
   let found: Found | undefined;
   for (const [index, result] of results.entries())
-    if (result.status === 'rejected') gaps.push({ source, ref, reason: toGapReason(result.reason) });
+    if (result.status === 'rejected') gaps.push({ source, ref, ...explainReadError(result.reason) });
     else if (result.value?.lines.length) found ??= { ...result.value, source: stores[index]?.name ?? '' };
   if (found === undefined && gaps.length === 0)
     gaps.push({

@@ -1,7 +1,10 @@
 // Finds the databases that some workloads use, and the evidence about them that is missing.
+
 import type { DatabaseIdentity, DatabaseRead } from '../../../contracts/diagnosis/databases.ts';
 import type { EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
+import { toReadFailure } from '../../../contracts/diagnosis/evidence.ts';
 import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
+import { addPeriod } from '../../../text/text.ts';
 import { formatDatabase } from '../../../views/diagnosis/databases.ts';
 import { getServicesByName, resolveAddress } from '../cluster/network/resolve.ts';
 import { listSelectedWorkloads, selectsWorkload } from '../cluster/network/services.ts';
@@ -114,7 +117,8 @@ export function listDatabaseGaps(cluster: ClusterState, workloads: readonly Kube
   const reads = listDatabaseReads(cluster, workloads);
   const failed = reads.flatMap(({ result, ...database }) => {
     const source = `database ${formatDatabase(database)}`;
-    if (result.is === 'unknown') return { source, reason: `${result.reason.replace(/\.$/, '')}. ${wouldShow}` };
+    if (result.is === 'unknown')
+      return { source, ...toReadFailure(result), reason: `${addPeriod(result.reason)} ${wouldShow}` };
     return result.is === 'read' && result.unread ? { source, reason: describeUnreadParts(result.unread) } : [];
   });
   const unread = new Map<KubeObject | string, EvidenceGap>();

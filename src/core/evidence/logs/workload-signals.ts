@@ -88,7 +88,7 @@ const readUnhealthyPods = memoizeByState((cluster, view: WorkloadView) => {
   let unknown: UnknownResult | undefined;
   for (const query of pods.filter((pod) => cluster.hasLogQuery(pod.metadata)).flatMap((pod) => buildLogQueries(pod))) {
     const log = cluster.logs(query);
-    if (log.is === 'unknown' && log.reason !== 'not collected') unknown ??= log;
+    if (log.is === 'unknown' && log.cause !== 'not_requested') unknown ??= log;
     if (log.is !== 'found') continue;
     if (log.text.trim() !== '') containersWithOutput.add(`${query.pod}/${query.container}`);
     const origin = { from: citeQuery({ verb: 'logs', ...query }), pod: query.pod, container: query.container };

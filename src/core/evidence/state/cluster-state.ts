@@ -6,10 +6,10 @@ import {
   type QueryResult,
 } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { FailedRead } from '../../../contracts/diagnosis/evidence.ts';
+import { isFailedRead, type ReadFailure, toReadFailure } from '../../../contracts/diagnosis/evidence.ts';
 import { isInNamespace, type SignalItem, type SignalType } from '../../../contracts/diagnosis/signals.ts';
 import { getKindGroup, selectNamespace } from '../../../contracts/kubernetes/any-kind.ts';
 import type { AnyKind, KubeObject, ObjectRef } from '../../../contracts/kubernetes/core.ts';
-import { isFailedRead, parseGapReason } from '../../../views/diagnosis/gaps.ts';
 import { citeQuery, toEvidenceGap } from '../../../views/diagnosis/provenance.ts';
 import type { ClusterState, LogQuery, UnknownResult } from '../types.ts';
 import { collectedNamespaces } from '../types.ts';
@@ -21,8 +21,8 @@ type ListResult = ReturnType<ClusterState['list']>;
 /** Supplementary kinds whose absence is not an evidence gap. */
 const optionalKinds: ReadonlySet<AnyKind> = new Set(['PodMetrics', 'NodeMetrics']);
 /** For a group that every cluster has, "not served" means that the endpoint is not a Kubernetes API server. */
-const isAbsentKind = (kind: AnyKind, reason: string): boolean =>
-  optionalApiGroups.has(getKindGroup(kind)) && parseGapReason(reason).is === 'not_served';
+const isAbsentKind = (kind: AnyKind, { cause }: ReadFailure): boolean =>
+  optionalApiGroups.has(getKindGroup(kind)) && cause === 'not_served';
 
 const graphKinds: ReadonlySet<AnyKind> = new Set([
   'Pod',
@@ -32,7 +32,8 @@ const graphKinds: ReadonlySet<AnyKind> = new Set([
   'DaemonSet',
   'ReplicaSet',
 ]);
-const isTransient = (reason: string): boolean => isFailedRead(reason) && parseGapReason(reason).is !== 'forbidden';
+const isTransient = (failure: ReadFailure): boolean => isFailedRead(failure) && failure.cause !== 'forbidden';
+const notRequested: ReadFailure = { cause: 'not_requested', reason: 'not collected' };
 
 /** Returns the same view for the same record, so that its users share what is memoized for it. */
 export const getClusterState = memoizeByObject(
@@ -44,9 +45,7 @@ export const getClusterState = memoizeByObject(
  *
  * `listGaps` returns the lookups so far that were `unknown`, except those for resource metrics.
  */
-export function createClusterState(
-  record: ClusterStateRecord,
-): ClusterState & { listGaps(): { source: string; reason: string }[] } {
+export function createClusterState(record: ClusterStateRecord): ClusterState & { listGaps(): FailedRead[] } {
   const results = new Map<string, QueryResult>();
   const podsWithLogQueries = new Map<string | undefined, Set<string>>();
   const queriedSignals = new Set<SignalType>();
@@ -59,14 +58,14 @@ export function createClusterState(
     podsWithLogQueries.set(query.namespace, pods.add(query.pod));
   }
   const lists = new Map<AnyKind, Map<string | undefined, ListResult>>();
-  const gaps = new Map<string, string>();
+  const gaps = new Map<string, ReadFailure>();
 
-  const unknownResult = (query: EvidenceQuery, reason: string): UnknownResult => ({
+  const unknownResult = (query: EvidenceQuery, failure: ReadFailure | string): UnknownResult => ({
     is: 'unknown',
-    ...toEvidenceGap(citeQuery(query), reason),
+    ...toEvidenceGap(citeQuery(query), failure),
   });
   const trackGap = <A extends { is: string }>(result: A | UnknownResult, kind?: AnyKind): A | UnknownResult => {
-    if (isUnknown(result) && !(kind && optionalKinds.has(kind))) gaps.set(result.source, result.reason);
+    if (isUnknown(result) && !(kind && optionalKinds.has(kind))) gaps.set(result.source, toReadFailure(result));
     return result;
   };
 
@@ -76,16 +75,16 @@ export function createClusterState(
     const exact = results.get(formatQuery(query));
     if (exact !== undefined) {
       if (exact.is === 'objects') return { is: 'found', objects: getSorted(exact.objects) };
-      if (exact.is === 'unknown' && isAbsentKind(kind, exact.reason)) return { is: 'found', objects: [] };
-      return unknownResult(query, exact.is === 'unknown' ? exact.reason : 'unexpected result type');
+      if (exact.is === 'unknown' && isAbsentKind(kind, exact)) return { is: 'found', objects: [] };
+      return unknownResult(query, exact.is === 'unknown' ? exact : 'unexpected result type');
     }
-    if (namespace === undefined) return unknownResult(query, 'not collected');
+    if (namespace === undefined) return unknownResult(query, notRequested);
     const whole = results.get(formatQuery({ verb: 'list', kind }));
     if (whole?.is === 'objects' && whole.omittedNamespaces?.includes(namespace))
-      return unknownResult(query, 'forbidden');
+      return unknownResult(query, { cause: 'forbidden', reason: 'forbidden' });
     const clusterWide = list(kind, undefined);
     if (clusterWide.is === 'unknown')
-      return clusterWide.reason === 'not collected' ? unknownResult(query, 'not collected') : clusterWide;
+      return clusterWide.cause === 'not_requested' ? unknownResult(query, notRequested) : clusterWide;
     return { is: 'found', objects: filterByNamespace(clusterWide.objects, namespace) };
   }
 
@@ -115,11 +114,10 @@ export function createClusterState(
     const direct = results.get(formatQuery(query));
     if (direct?.is === 'object') return { is: 'found', object: direct.object, fetchedDirectly: true };
     if (direct?.is === 'absent') return { is: 'absent' };
-    if (direct !== undefined)
-      return unknownResult(query, direct.is === 'unknown' ? direct.reason : 'unexpected result type');
+    if (direct !== undefined) return unknownResult(query, direct.is === 'unknown' ? direct : 'unexpected result type');
     // Fall back to the list of this kind.
     const listed = list(ref.kind, ref.namespace);
-    if (listed.is === 'unknown') return unknownResult(query, listed.reason);
+    if (listed.is === 'unknown') return unknownResult(query, listed);
     const object = listed.objects.find(
       (item) => item.metadata.name === ref.name && item.metadata.namespace === ref.namespace,
     );
@@ -131,8 +129,8 @@ export function createClusterState(
     const result = results.get(formatQuery(query));
     if (result?.is === 'text') return { ...result, is: 'found' };
     if (result?.is === 'absent') return { is: 'absent' };
-    if (result === undefined) return unknownResult(query, 'not collected');
-    return unknownResult(query, result.is === 'unknown' ? result.reason : 'unexpected result type');
+    if (result === undefined) return unknownResult(query, notRequested);
+    return unknownResult(query, result.is === 'unknown' ? result : 'unexpected result type');
   }
 
   /** Cached so that callers can use a namespace's signal array as a cache key. */
@@ -154,7 +152,7 @@ export function createClusterState(
     const found = parts.filter((part) => part.is === 'found');
     if (parts.length === 1 || found.length === 0) return parts.find(isUnknown) ?? parts[0] ?? clusterWide;
     const gaps = parts.flatMap((part) =>
-      part.is === 'unknown' ? part.reason : part.is === 'found' ? (part.gaps ?? []) : [],
+      part.is === 'unknown' ? toReadFailure(part) : part.is === 'found' ? (part.gaps ?? []) : [],
     );
     // An item without a namespace is in every part.
     const distinct = new Map(found.flatMap(({ items }) => items.map((item) => [JSON.stringify(item), item] as const)));
@@ -165,7 +163,7 @@ export function createClusterState(
     const query = { verb: 'signals', of: type, namespace } as const;
     const result = results.get(formatQuery(query));
     if (result?.is === type) return { ...result, is: 'found' };
-    if (result?.is === 'unknown') return unknownResult(query, result.reason);
+    if (result?.is === 'unknown') return unknownResult(query, result);
     if (namespace === undefined || result !== undefined) return { is: 'absent' };
     const clusterWide = signals(type, undefined);
     return clusterWide.is === 'found'
@@ -182,8 +180,8 @@ export function createClusterState(
     refusedWrites: record.refusedWrites,
     listInterruptedReads: () =>
       record.reads.flatMap(({ query, result }) =>
-        query.verb === 'list' && graphKinds.has(query.kind) && result.is === 'unknown' && isTransient(result.reason)
-          ? toEvidenceGap(citeQuery(query), result.reason)
+        query.verb === 'list' && graphKinds.has(query.kind) && result.is === 'unknown' && isTransient(result)
+          ? toEvidenceGap(citeQuery(query), result)
           : [],
       ),
     listCustomResources: () =>
@@ -204,7 +202,7 @@ export function createClusterState(
     signals: <S extends SignalType>(type: S, namespace: string | undefined) =>
       trackGap(signals(type, namespace)) as { is: 'found'; items: SignalItem<S>[] } | { is: 'absent' } | UnknownResult,
     listGaps: () =>
-      [...gaps].map(([source, reason]) => ({ source, reason })).sort((a, b) => compareStrings(a.source, b.source)),
+      [...gaps].map(([source, failure]) => ({ source, ...failure })).sort((a, b) => compareStrings(a.source, b.source)),
   };
 }
 

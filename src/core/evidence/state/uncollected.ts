@@ -1,15 +1,7 @@
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
+import { isUncollected } from '../../../contracts/diagnosis/evidence.ts';
 import { isKnownKind } from '../../../contracts/kubernetes/any-kind.ts';
 import { type Kind, kinds } from '../../../contracts/kubernetes/core.ts';
-import { parseGapReason } from '../../../views/diagnosis/gaps.ts';
-
-/**
- * Whether a gap's reason is that the evidence was never collected, as opposed to a failed read.
- *
- * A typical dump omits StatefulSets, PVCs and PodDisruptionBudgets. That matters only if an unhealthy workload depends
- * on them, whereas a failed read is always reported.
- */
-export const isUncollected = (reason: string): boolean => parseGapReason(reason).is === 'uncollected';
 
 /** API groups that many clusters do not install. */
 export const optionalApiGroups: ReadonlySet<string> = new Set([
@@ -25,7 +17,7 @@ export function listUncollectedKinds({ reads }: ClusterStateRecord): Kind[] {
   for (const { query, result } of reads) {
     if (query.verb !== 'list' || !isKnownKind(query.kind)) continue;
     if (optionalApiGroups.has(kinds[query.kind].group)) continue;
-    (result.is === 'unknown' && isUncollected(result.reason) ? uncollected : collected).add(query.kind);
+    (result.is === 'unknown' && isUncollected(result) ? uncollected : collected).add(query.kind);
   }
   return [...uncollected.difference(collected)].sort();
 }

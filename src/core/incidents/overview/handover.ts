@@ -10,7 +10,7 @@ import { shortenAround } from '../../../text/excerpt.ts';
 import { quoteShellWord, toSentence } from '../../../text/text.ts';
 import { summarizeChanges } from '../../../views/changes/sentence.ts';
 import { formatUtcMinute } from '../../../views/common/time.ts';
-import { describeGap, isUnexplained, parseUnexplainedGap } from '../../../views/diagnosis/gaps.ts';
+import { describeGap, getUnexplained, isUnexplained } from '../../../views/diagnosis/gaps.ts';
 import { controlLabels } from '../../../views/incidents/control.ts';
 import { findMatchingPage } from '../../../views/incidents/matching-page.ts';
 import { isTestIncident } from '../../../views/setup/test-alert.ts';
@@ -37,7 +37,7 @@ export function findSubject({ diagnosis, resource, located, namespace, workload 
     resource ??
     named ??
     (namespace === undefined ? undefined : { kind: 'Namespace', name: namespace });
-  const unhealthy = unexplained && parseUnexplainedGap(unexplained).object;
+  const unhealthy = unexplained && getUnexplained(unexplained).object;
   // An alert rarely states the kind of its workload. A gap does not state the Region of an AWS resource.
   const isSame = unhealthy !== undefined && unhealthy.name === alerting?.name && !isAwsResource(unhealthy);
   return diagnosis?.findings[0]?.object ?? (isSame ? unhealthy : alerting);

@@ -9,7 +9,7 @@ import { getPullRequestUrl } from '../../../contracts/remediation/step.ts';
 import { addPeriod, toSentence } from '../../../text/text.ts';
 import { formatLocation } from '../../../views/aws/resources.ts';
 import { formatResource, nameResource } from '../../../views/common/resource.ts';
-import { isUnexplained, parseUnexplainedGap } from '../../../views/diagnosis/gaps.ts';
+import { getUnexplained, isUnexplained } from '../../../views/diagnosis/gaps.ts';
 import { findMatchingPage } from '../../../views/incidents/matching-page.ts';
 import { formatFindingTitle, formatIncidentTitle } from '../../../views/incidents/overview.ts';
 import { describeReasons } from '../../../views/incidents/status-reason.ts';
@@ -189,7 +189,7 @@ function describeUnknownCause({ incident }: OverviewFacts, headline: string | un
     !incident.reasons.some((reason) => reason.type === 'evidence_gap' && reason.kind === 'unexplained')
   )
     return explainWith(headline ? `${headline} ${ending}` : ending);
-  const { object, symptoms } = parseUnexplainedGap(gap);
+  const { object, symptoms } = getUnexplained(gap);
   // The only symptom of an AWS resource is its alert, which does not show that the resource is unhealthy.
   const hasSymptoms = !isAwsResource(object);
   const evidence: Exhibit[] = hasSymptoms ? [{ type: 'fact', caption: toSentence(excerpt(symptoms)), lines: [] }] : [];

@@ -1,10 +1,9 @@
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Finding } from '../../../contracts/diagnosis/diagnosis.ts';
+import { findSourceFailure, isFailedRead, isUncollected } from '../../../contracts/diagnosis/evidence.ts';
 import type { Answer } from '../../../contracts/incidents/rediagnosis.ts';
-import { isFailedRead, isSourceFailure } from '../../../views/diagnosis/gaps.ts';
 import { type DiagnosisResult, isDecisive } from '../../diagnosis/result.ts';
 import { toTargetKey } from '../../evidence/format.ts';
-import { isUncollected } from '../../evidence/state/uncollected.ts';
 import { filterPlannable } from '../../planning/suggestions.ts';
 import { deriveId } from '../../platform/store/hash.ts';
 
@@ -21,12 +20,12 @@ const onlyWeak = 'weak';
 export function toAnswer({ findings, starting, evidenceGaps }: DiagnosisResult, evidence: ClusterStateRecord): Answer {
   const unread = [
     ...evidence.reads.flatMap(({ query, result }) =>
-      result.is === 'unknown' && isFailedRead(result.reason) ? ('kind' in query ? query.kind : query.verb) : [],
+      result.is === 'unknown' && isFailedRead(result) ? ('kind' in query ? query.kind : query.verb) : [],
     ),
     ...(evidence.aws?.gaps ?? []).map(({ source }) => source),
     ...(evidence.notExamined === undefined ? [] : ['target']),
-    ...(evidenceGaps.some(({ reason }) => isSourceFailure(reason)) ? ['source'] : []),
-    ...(evidenceGaps.some(({ reason }) => isUncollected(reason)) ? ['uncollected'] : []),
+    ...(findSourceFailure(evidenceGaps) ? ['source'] : []),
+    ...(evidenceGaps.some(isUncollected) ? ['uncollected'] : []),
   ];
   const decisive = [...new Set(findings.filter(isDecisive).map(hashFinding))].sort();
   return {

@@ -1,10 +1,10 @@
 // Several clusters can deploy the same files. The Argo CD or Flux objects that do so need not be in any repository.
 
 import pMap from 'p-map';
+import { isFailedRead } from '../../../contracts/diagnosis/evidence.ts';
 import { type GitOpsKind, gitOpsKinds } from '../../../contracts/gitops/source.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
-import { isFailedRead } from '../../../views/diagnosis/gaps.ts';
-import { toGapReason } from '../../diagnosis/collect/run-queries.ts';
+import { explainReadError } from '../../diagnosis/collect/run-queries.ts';
 import { compareStrings } from '../../evidence/state/cluster-state.ts';
 import { listConnectedClusters } from '../../platform/access/tenancy/clusters.ts';
 import { waitAtMost } from '../../platform/common/deadline.ts';
@@ -35,7 +35,7 @@ export async function searchOtherClusters(
       return cluster
         .listByType?.({ kind, group, version: versions[0], plural, namespaced: true }, {})
         .catch((error) => {
-          if (isFailedRead(toGapReason(error))) throw error;
+          if (isFailedRead(explainReadError(error))) throw error;
           return [];
         });
     });

@@ -2,6 +2,7 @@ import type { Change } from '../../../contracts/changes/change.ts';
 import type { PatchOp } from '../../../contracts/common/json.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { ClusterIdentity, ClusterInfo, EksIdentity } from '../../../contracts/deployment/clusters.ts';
+import type { ReadFailure } from '../../../contracts/diagnosis/evidence.ts';
 import type { Capabilities } from '../../../contracts/gitops/rendering.ts';
 import type { GitOpsKind } from '../../../contracts/gitops/source.ts';
 import type { AnyKind, Kind, KubeObject, ObjectRef } from '../../../contracts/kubernetes/core.ts';
@@ -78,6 +79,7 @@ export interface ListOptions {
 export interface RecordedHistory {
   items: Change[];
   incomplete: string | undefined;
+  cause?: ReadFailure['cause'];
 }
 
 /** A kind and its API path. An empty `group` is the core group. */
@@ -117,7 +119,7 @@ export interface Cluster {
   /** Set if reading logs needs no API requests. Logs are then collected for healthy pods too. */
   readonly hasLocalLogs?: true;
   /** Lists that a snapshot has for other namespaces but not for these. An empty result for them means unknown. */
-  readonly missingLists?: readonly { kind: Kind; namespace: string; reason: string }[];
+  readonly missingLists?: readonly (ReadFailure & { kind: Kind; namespace: string })[];
   /** Set for a project's view. Returns whether it includes a namespace or, for undefined, whether the project owns the cluster. */
   canRead?(namespace: string | undefined): boolean;
   /** Adjusts a time for the cluster's observed clock skew, for computing the age of objects. */

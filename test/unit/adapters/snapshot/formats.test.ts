@@ -157,8 +157,13 @@ describe('support bundles', () => {
       [bundle('nodes-errors.json')]: ['nodes is forbidden: User "x" cannot list'],
       [bundle('events-errors.json')]: null,
     });
-    expect(unreadable).toMatchObject([{ source: 'list Pod in pay', reason: 'forbidden' }]);
-    expect(cluster.missingLists).toContainEqual({ kind: 'Pod', namespace: 'pay', reason: 'forbidden' });
+    expect(unreadable).toMatchObject([{ source: 'list Pod in pay', cause: 'forbidden', reason: 'forbidden' }]);
+    expect(cluster.missingLists).toContainEqual({
+      kind: 'Pod',
+      namespace: 'pay',
+      cause: 'forbidden',
+      reason: 'forbidden',
+    });
     await expect(cluster.list('Node')).rejects.toMatchObject({ code: 'Forbidden' });
     await expect(cluster.list('Pod', 'pay')).rejects.toMatchObject({ code: 'Forbidden' });
     await expect(cluster.list('Event')).rejects.toMatchObject({ code: 'Unavailable' });

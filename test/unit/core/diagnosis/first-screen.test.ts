@@ -224,7 +224,10 @@ describe('incomplete evidence', () => {
 
   test('does not weaken a cause that the platform confirms', () => {
     const killed = pod('books-b', { set, statuses: [crashLoopStatus('app', 137, 'OOMKilled')] });
-    const refused: RecordedQuery = { ...log(killed, ''), result: { is: 'unknown', reason: 'forbidden' } };
+    const refused: RecordedQuery = {
+      ...log(killed, ''),
+      result: { is: 'unknown', cause: 'forbidden', reason: 'forbidden' },
+    };
     expect(show([...books, killed], [refused]).overview.confidence).toBe(0.85);
   });
 });

@@ -163,7 +163,9 @@ describe('arbitrary cluster data', () => {
       const degraded = {
         ...record,
         reads: record.reads.map((read, index) =>
-          index === position ? { ...read, result: { is: 'unknown' as const, reason: 'forbidden' } } : read,
+          index === position
+            ? { ...read, result: { is: 'unknown' as const, cause: 'forbidden' as const, reason: 'forbidden' } }
+            : read,
         ),
       };
       expect(diagnose(degraded, shop).healthy).toBe(false);

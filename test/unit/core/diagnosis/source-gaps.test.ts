@@ -4,13 +4,13 @@ import { memoryLeak } from '../../../../src/core/diagnosis/causes/metrics/memory
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
-import { formatSourceFailure } from '../../../../src/views/diagnosis/gaps.ts';
+import { failedRead } from '../../../support/builders/failed-read.ts';
 import { appLog, cluster } from '../../../support/builders/network.ts';
 import { appWithService, repeatedLog } from '../../../support/builders/signals.ts';
 import { buildApps, stateWithTelemetry, timeSeries } from '../evidence/metrics/fixtures.ts';
 
 const object = { kind: 'Deployment', namespace: 'shop', name: 'cart' };
-const failure = formatSourceFailure('datadog', 'HTTP 429. Try again later.');
+const failure = { cause: 'source_failed', reason: 'HTTP 429. Try again later.' } as const;
 const status = { observedGeneration: 2, replicas: 2, updatedReplicas: 2, readyReplicas: 2, availableReplicas: 2 };
 const cart = buildApps({ name: 'cart', limits: { memory: '512Mi' } }).map((item) =>
   item.kind === 'Deployment' ? { ...item, status } : item,
@@ -18,18 +18,18 @@ const cart = buildApps({ name: 'cart', limits: { memory: '512Mi' } }).map((item)
 const healthy = stateWithTelemetry(cart, {
   metrics: [timeSeries('cpu_cores', { workload: 'cart' }, [0.1, 0.1])],
 });
-const withGap = (reason: string): ClusterStateRecord => ({
+const withGap = (gap: typeof failure | string): ClusterStateRecord => ({
   ...healthy,
   reads: healthy.reads.map(({ query, result }) => ({
     query,
-    result: result.is === 'metrics' ? { ...result, gaps: [reason] } : result,
+    result: result.is === 'metrics' ? { ...result, gaps: [gap] } : result,
   })),
 });
 
 test.each([{ namespace: 'shop' }, { object }])('%j is not healthy while one of its sources fails', (scope) => {
   const run = (record: ClusterStateRecord) => diagnose(record, scope);
   expect(run(healthy).healthy).toBe(true);
-  expect(run(withGap(failure))).toMatchObject({ healthy: false, evidenceGaps: [{ reason: failure }] });
+  expect(run(withGap(failure))).toMatchObject({ healthy: false, evidenceGaps: [failure] });
 });
 
 test('a finding from metrics is not gone while a source fails, but is if one has only left out some series', () => {
@@ -67,11 +67,11 @@ const apps = [...appWithService('front'), ...appWithService('prices')];
 const alerts = [{ namespace: 'shop', workload: 'front' }];
 const fail = ({ query }: Pick<RecordedQuery, 'query'>, reason: string): RecordedQuery => ({
   query,
-  result: { is: 'unknown', reason },
+  result: failedRead(reason),
 });
 const failLogs = (reason: string) => ['front', 'prices'].map((name) => fail(appLog(name, ''), reason));
-const history = (incomplete: string): RecordedQuery[] => [
-  { query: { verb: 'signals', of: 'changes' }, result: { is: 'changes', items: [], incomplete } },
+const history = (incomplete: string, cause?: 'unavailable'): RecordedQuery[] => [
+  { query: { verb: 'signals', of: 'changes' }, result: { is: 'changes', items: [], incomplete, cause } },
 ];
 const notFound = (path: string) => [appLog('front', repeatedLog(`GET ${path} 404`))];
 
@@ -79,7 +79,7 @@ test.for<[string, RecordedQuery[], withoutAlert: number, withAlert: number]>([
   ['forbidden logs', failLogs('forbidden'), 1, 1],
   ['logs that a snapshot leaves out', failLogs('not in the snapshot'), 0, 0],
   ['traces that time out', [fail({ query: { verb: 'signals', of: 'calls' } }, 'unavailable: timed out')], 1, 1],
-  ['a failed read of the history', history('unavailable: timed out'), 0, 1],
+  ['a failed read of the history', history('timed out', 'unavailable'), 0, 1],
   ['a short history', history('Changes are recorded since 09:00.'), 0, 0],
   ['404 responses for the path of another Service', notFound('/api/prices/1'), 1, 1],
   ['404 responses for its own path', notFound('/front/1'), 0, 0],

@@ -115,7 +115,7 @@ test('lists failed sources and unread servers as gaps, but not a pooler', () => 
     expect.stringMatching(/who blocks whom.*type mysql with host=old.rds.example.com/),
     expect.stringContaining('type postgres with service=shop/db'),
   ]);
-  const failed = { is: 'unknown', reason: 'source a failed: no answer.' } as const;
+  const failed = { is: 'unknown', cause: 'source_failed', reason: 'source a failed: no answer.' } as const;
   expect(list({ ...db, result: chain }, { engine: 'mysql', host: 'old.rds.example.com', result: failed })).toEqual([
     expect.stringMatching(/^source a failed: no answer\. .*who blocks whom/),
   ]);

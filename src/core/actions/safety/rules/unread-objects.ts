@@ -1,6 +1,6 @@
+import { isFailedRead } from '../../../../contracts/diagnosis/evidence.ts';
 import { kinds } from '../../../../contracts/kubernetes/core.ts';
 import { targetsCluster } from '../../../../contracts/remediation/step.ts';
-import { isFailedRead } from '../../../../views/diagnosis/gaps.ts';
 import type { PlanEffect } from '../effect.ts';
 import type { Effect } from '../effects/effects.ts';
 import { listRelatedKinds, listSafetyKinds } from '../evidence.ts';
@@ -13,7 +13,7 @@ function checkNamespace({ cluster }: PlanEffect, namespace: string, effects: rea
     // A team's own credentials often cannot list nodes or volumes, which must not make all of its plans suspect.
     if (!kinds[kind].namespaced) return false;
     const listed = cluster.list(kind, namespace);
-    return listed.is === 'unknown' && isFailedRead(listed.reason);
+    return listed.is === 'unknown' && isFailedRead(listed);
   });
   if (unread.length === 0) return [];
   const names = unread.map((kind) => kinds[kind].plural).join(', ');

@@ -1,9 +1,10 @@
 // Measures the error rates and latencies of the watched workloads by their series, which lag by minutes.
+
 import * as z from 'zod';
 import type { Resource } from '../../../../contracts/common/resource.ts';
+import { findSourceFailure, isFailedRead } from '../../../../contracts/diagnosis/evidence.ts';
 import type { Indicator, Measurement } from '../../../../contracts/remediation/verification.ts';
 import { formatResource } from '../../../../views/common/resource.ts';
-import { isFailedRead, isSourceFailure } from '../../../../views/diagnosis/gaps.ts';
 import type { WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
 import { detectMetricChange } from '../../../evidence/metrics/changes.ts';
@@ -58,8 +59,8 @@ export const listLiveMetrics = (cluster: ClusterState, view: WorkloadView, name:
 /** Returns why a configured source did not deliver all of its signals of one type, if so. */
 export function findSignalGap(cluster: ClusterState, type: 'metrics' | 'checks', namespace: string | undefined) {
   const read = cluster.signals(type, namespace);
-  if (read.is === 'found') return read.gaps?.find(isSourceFailure);
-  return read.is === 'unknown' && isFailedRead(read.reason) && read.reason !== 'forbidden' ? read.reason : undefined;
+  if (read.is === 'found') return findSourceFailure(read.gaps)?.reason;
+  return read.is === 'unknown' && isFailedRead(read) && read.cause !== 'forbidden' ? read.reason : undefined;
 }
 
 /** Measures each workload's success rate and the other metrics that were degraded, unless counts replace them. */

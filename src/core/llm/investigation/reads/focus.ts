@@ -8,7 +8,7 @@ import {
   type KubeObject,
   serviceNameLabel,
 } from '../../../../contracts/kubernetes/core.ts';
-import { isUnexplained, parseUnexplainedGap } from '../../../../views/diagnosis/gaps.ts';
+import { getUnexplained, isUnexplained } from '../../../../views/diagnosis/gaps.ts';
 import { findCandidates } from '../../../diagnosis/candidates.ts';
 import { findObjects, listResourceWorkloads } from '../../../diagnosis/subjects.ts';
 import { listConfigReferences } from '../../../evidence/cluster/configuration/references.ts';
@@ -75,7 +75,7 @@ export function findFocus(cluster: ClusterState, subject: InvestigationSubject, 
   const served = named.flatMap((item) => listResourceWorkloads(cluster, item));
   const alerting = listWorkloads([...alerted, ...served]).slice(0, maxAlerting);
   const { findings, observations = [], evidenceGaps, starting = [] } = diagnosis;
-  const unexplained = [...evidenceGaps.filter(isUnexplained).map(parseUnexplainedGap), ...starting];
+  const unexplained = [...evidenceGaps.filter(isUnexplained).map(getUnexplained), ...starting];
   const reported = [...findings.slice(0, maxFindings), ...unexplained.slice(0, maxFindings)].map(
     ({ object }) => object,
   );

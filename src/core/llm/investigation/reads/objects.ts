@@ -3,7 +3,6 @@ import { formatGrantName } from '../../../../contracts/deployment/clusters.ts';
 import type { QueryResult } from '../../../../contracts/diagnosis/cluster-state.ts';
 import { isCustomGroup, isKnownKind, knownTypes, nameKind } from '../../../../contracts/kubernetes/any-kind.ts';
 import { formatObjectRef, type KubeObject, serviceNameLabel } from '../../../../contracts/kubernetes/core.ts';
-import { parseGapReason } from '../../../../views/diagnosis/gaps.ts';
 import { maxConfigValueLength } from '../../../diagnosis/collect/sanitize.ts';
 import { isLongRunning } from '../../../evidence/cluster/workloads/kinds.ts';
 import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
@@ -76,7 +75,7 @@ async function readObjects(reader: ScopedReader, input: ObjectsInput): Promise<T
   const namespace = type.namespaced ? wanted : undefined;
   const where = { ...(namespace !== undefined && { namespace }) };
   const explain = (from: string, result: QueryResult) =>
-    result.is === 'unknown' && parseGapReason(result.reason).is === 'forbidden'
+    result.is === 'unknown' && result.cause === 'forbidden'
       ? toGap(from, describeMissingGrant(type, namespace))
       : toFailure(from, result);
   if (name === undefined) {

@@ -264,7 +264,7 @@ export function findDefaultNamespace({ scope, clusterState }: InvestigationSubje
 
 const noCluster = { is: 'unknown', reason: 'there is no connection to a Kubernetes cluster' } as const;
 
-function refuse(scope: ReadScope): { is: 'unknown'; reason: string } {
+function refuse(scope: ReadScope): Extract<QueryResult, { is: 'unknown' }> {
   return { is: 'unknown', reason: `this investigation can read ${describeReadScope(scope)}` };
 }
 

@@ -179,7 +179,7 @@ export function toRecord({ objects, logs = {}, unread = [], forbidden = [] }: Ev
       .map((kind) => ({
         query: { verb: 'list' as const, kind },
         result: forbidden.includes(kind)
-          ? { is: 'unknown' as const, reason: 'forbidden' }
+          ? { is: 'unknown' as const, cause: 'forbidden' as const, reason: 'forbidden' }
           : { is: 'objects' as const, objects: all.filter((item) => item.kind === kind) },
       })),
     ...Object.entries(logs).map(([pod, text]) => ({

@@ -12,6 +12,7 @@ import { createClusterState } from '../../../../../src/core/evidence/state/clust
 import { attachSources } from '../../../../../src/core/platform/access/evidence-sources/attach.ts';
 import type { Cluster } from '../../../../../src/core/platform/ports/cluster.ts';
 import type { SignalQuery, SignalSource } from '../../../../../src/core/platform/ports/evidence-sources.ts';
+import { failedRead } from '../../../../support/builders/failed-read.ts';
 import {
   ago,
   collectedAt,
@@ -230,7 +231,7 @@ describe('collectClusterState', () => {
     ['a thrown string', 'password=hunter2', expect.stringMatching(/^failed: password=secret:/)],
   ])('records %s as unknown with a stable reason', async (_, error, reason) => {
     const record = await collect(fakeCluster(objects, { Pod: error }));
-    expect(findResult(record, 'list Pod in shop')).toEqual({ is: 'unknown', reason });
+    expect(findResult(record, 'list Pod in shop')).toMatchObject(failedRead(reason));
     expect(diagnose(record, { namespace: 'shop' })).toMatchObject({ healthy: false, findings: [] });
   });
 
@@ -274,7 +275,7 @@ describe('collectClusterState', () => {
     const none = await collect(fakeCluster(objects), { namespace: 'shop' }, { maxFollowUpQueries: 0 });
     expect(none.reads.some((read) => read.query.verb === 'logs')).toBe(false);
     expect(diagnose(none, { namespace: 'shop' }).evidenceGaps).toMatchObject([
-      { source: 'previous logs of pod/shop/cart-b app', reason: 'not collected' },
+      { source: 'previous logs of pod/shop/cart-b app', cause: 'not_requested', reason: 'not collected' },
     ]);
     const one = await collect(fakeCluster(objects), { namespace: 'shop' }, { maxFollowUpQueries: 1 });
     expect(one.reads.filter((read) => read.query.verb === 'logs')).toHaveLength(1);
@@ -285,7 +286,7 @@ describe('collectClusterState', () => {
       fakeCluster(objects, { logs: new MendgateError('Forbidden', 'pods/log is forbidden', 'x') }),
     );
     expect(diagnose(record, { namespace: 'shop' }).evidenceGaps).toMatchObject([
-      { source: 'previous logs of pod/shop/cart-b app', reason: 'forbidden' },
+      { source: 'previous logs of pod/shop/cart-b app', cause: 'forbidden', reason: 'forbidden' },
     ]);
   });
 
@@ -326,7 +327,12 @@ describe('collectClusterState', () => {
     expect(requests).toHaveLength(4);
     expect(requests).toContain(`metrics of shop at ${collectedAt} for 7`);
     expect(findResult(record, 'metrics of shop')).toEqual({ is: 'metrics', items: [item] });
-    expect(findResult(record, 'calls of shop')).toEqual({ is: 'unknown', reason: 'unavailable: no answer' });
+    expect(findResult(record, 'calls of shop')).toEqual({
+      is: 'unknown',
+      cause: 'unavailable',
+      reason: 'unavailable: no answer',
+      detail: 'no answer',
+    });
     expect((await collect(fakeCluster(objects))).reads.some(({ query }) => query.verb === 'signals')).toBe(false);
   });
 

@@ -1,6 +1,7 @@
 import type { ClusterStateRecord, RecordedQuery } from '../../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { ExternalCheck, MetricSeries, TraceEdge } from '../../../../../src/contracts/diagnosis/signals.ts';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
+import { failedRead } from '../../../../support/builders/failed-read.ts';
 import {
   clusterRecord,
   collectedAt,
@@ -86,7 +87,7 @@ export function stateWithTelemetry(objects: readonly KubeObject[], telemetry: Te
   const reads: RecordedQuery[] = (['metrics', 'calls', 'checks'] as const).flatMap((of) => {
     const query = { verb: 'signals', of, namespace: 'shop' } as const;
     if (of === 'metrics' && telemetry.metricsError !== undefined)
-      return [{ query, result: { is: 'unknown', reason: telemetry.metricsError } }];
+      return [{ query, result: failedRead(telemetry.metricsError) }];
     const items = telemetry[of];
     return items === undefined ? [] : [{ query, result: { is: of, items: [...items] } as RecordedQuery['result'] }];
   });

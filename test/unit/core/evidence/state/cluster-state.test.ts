@@ -14,6 +14,7 @@ describe('createClusterState', () => {
     expect(clusterWide.list('Pod', 'shop')).toEqual({ is: 'found', objects: [shopPod] });
     expect(createClusterState(clusterRecord([shopPod])).list('Pod', undefined)).toMatchObject({
       is: 'unknown',
+      cause: 'not_requested',
       reason: 'not collected',
     });
   });
@@ -74,6 +75,7 @@ describe('createClusterState', () => {
     expect(state.get({ kind: 'Node', name: 'n' })).toMatchObject({
       is: 'unknown',
       source: 'node/n',
+      cause: 'not_requested',
       reason: 'not collected',
     });
   });
@@ -87,8 +89,8 @@ describe('createClusterState', () => {
     state.list('PodMetrics', 'shop');
     state.logs(logs);
     expect(state.listGaps()).toEqual([
-      { source: 'list Event in shop', reason: 'forbidden' },
-      { source: 'previous logs of pod/shop/a app', reason: 'not collected' },
+      { source: 'list Event in shop', cause: 'forbidden', reason: 'forbidden' },
+      { source: 'previous logs of pod/shop/a app', cause: 'not_requested', reason: 'not collected' },
     ]);
   });
 

@@ -225,7 +225,7 @@ export function record(from: Shop, seconds: number): ClusterStateRecord {
     ).map((kind) => ({
       query: { verb: 'list', kind, namespace: 'shop' },
       result: from.forbiddenKinds.includes(kind)
-        ? { is: 'unknown', reason: 'forbidden' }
+        ? { is: 'unknown', cause: 'forbidden', reason: 'forbidden' }
         : { is: 'objects', objects: objects.filter((object) => object.kind === kind) },
     })),
   };

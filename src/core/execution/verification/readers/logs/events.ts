@@ -2,6 +2,7 @@
 
 import type { Resource } from '../../../../../contracts/common/resource.ts';
 import { secondsBetween } from '../../../../../contracts/common/time.ts';
+import { isUncollected, type ReadFailure, toReadFailure } from '../../../../../contracts/diagnosis/evidence.ts';
 import { shortenAround } from '../../../../../text/excerpt.ts';
 import { normalizeLine } from '../../../../../text/text.ts';
 import { findClient, findDuration, findWriteMethod } from '../../../../evidence/logs/access-fields.ts';
@@ -15,7 +16,6 @@ import {
 import { createLineMatcher, matchLogEntry } from '../../../../evidence/logs/matcher.ts';
 import { classifyEntry } from '../../../../evidence/logs/severity.ts';
 import { toLogTemplate } from '../../../../evidence/logs/template.ts';
-import { isUncollected } from '../../../../evidence/state/uncollected.ts';
 import { slotSeconds } from '../../slots.ts';
 import { listProbePaths } from '../health-checks.ts';
 import { inspect, type Period, type Round, splitPeriod, toElapsed } from '../round.ts';
@@ -49,7 +49,7 @@ interface LogPart extends Period {
 export type Log = LogPart & { readSeconds: number };
 
 /** A log, or why there is none. */
-export type LogReading = ({ is: 'read' } & Log) | { is: 'no_pods' | 'not_allowed' | 'failed'; reason: string };
+export type LogReading = ({ is: 'read' } & Log) | ({ is: 'no_pods' | 'not_allowed' | 'failed' } & ReadFailure);
 
 const maxPods = 2;
 const maxContainers = 3;
@@ -84,8 +84,8 @@ export async function readLogEvents(round: Round, workload: Resource, period: Pe
   let readFrom = period.from;
   for (const { result, isCut } of reads) {
     if (result.is === 'unknown') {
-      const isPermanent = result.reason === 'forbidden' || isUncollected(result.reason);
-      return { is: isPermanent ? 'not_allowed' : 'failed', reason: result.reason };
+      const isPermanent = result.cause === 'forbidden' || isUncollected(result);
+      return { is: isPermanent ? 'not_allowed' : 'failed', ...toReadFailure(result) };
     }
     if (result.is !== 'text') return { is: 'no_pods', reason: 'the pod is gone' };
     const { text, ages } = result;

@@ -1,6 +1,8 @@
 // Measures the requests and errors in the logs of the watched workloads.
+
 import * as z from 'zod';
 import type { Resource } from '../../../../../contracts/common/resource.ts';
+import type { ReadFailure } from '../../../../../contracts/diagnosis/evidence.ts';
 import type { Indicator, Measurement, WatchedWorkload } from '../../../../../contracts/remediation/verification.ts';
 import { formatResource } from '../../../../../views/common/resource.ts';
 import { toTargetKey } from '../../../../evidence/format.ts';
@@ -96,7 +98,7 @@ async function readWorkload(round: Round, workload: WatchedWorkload) {
   });
   // A log that Mendgate was never allowed to read is not one of its sources.
   const wasRead = timelines.some(({ measurements }) => sumTotals(measurements) > 0);
-  if (after?.is === 'not_allowed' && !wasRead && !wasRevoked(round, workload, after.reason)) return [];
+  if (after?.is === 'not_allowed' && !wasRead && !wasRevoked(round, workload, after)) return [];
   const routes = { id: `logged routes ${toTargetKey(object)}`, resource: object };
   const silent = state && workload.relation === 'affected' ? measureSilentRoutes(round, state.traffic, routes) : [];
   return [
@@ -109,8 +111,8 @@ async function readWorkload(round: Round, workload: WatchedWorkload) {
 }
 
 /** Whether the diagnosis could still read logs in the namespace of a workload whose log is now forbidden. */
-const wasRevoked = ({ incident }: Round, { object }: WatchedWorkload, reason: string): boolean =>
-  reason === 'forbidden' &&
+const wasRevoked = ({ incident }: Round, { object }: WatchedWorkload, { cause }: ReadFailure): boolean =>
+  cause === 'forbidden' &&
   (incident.diagnosis?.observations ?? []).some(
     (item) => item.type === 'log' && item.resource.namespace === object.namespace,
   );

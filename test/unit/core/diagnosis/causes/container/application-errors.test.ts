@@ -137,11 +137,15 @@ describe('application errors', () => {
   test('returns unknown without a log', () => {
     const crashed = buildPod();
     const [first] = applicationErrorCauses;
-    const refused = { ...log(crashed, ''), result: { is: 'unknown' as const, reason: 'forbidden' } };
+    const refused = {
+      ...log(crashed, ''),
+      result: { is: 'unknown' as const, cause: 'forbidden' as const, reason: 'forbidden' },
+    };
     expect(
       first && analyzeFixture(first, clusterRecord([...firstRevision, crashed], { reads: [refused] })),
     ).toMatchObject({
       is: 'unknown',
+      cause: 'forbidden',
       reason: 'forbidden',
     });
   });

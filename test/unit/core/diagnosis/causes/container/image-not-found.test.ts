@@ -205,6 +205,7 @@ describe('image-not-found', () => {
     expect(analyzeFixture(analyzer, clusterRecord(objects, { unreadable: { Event: 'forbidden' } }))).toMatchObject({
       is: 'unknown',
       source: 'list Event in shop',
+      cause: 'forbidden',
       reason: 'forbidden',
     });
     const withStatusError = [...cartWithNewRevision([bad]), buildPod('ErrImagePull', notFound)];

@@ -152,6 +152,7 @@ describe('image pull failures', () => {
     const objects = [...cartWithNewRevision([container({ image })]), waitingPod('ImagePullBackOff', backOff)];
     for (const analyzer of imagePullCauses.filter(({ category }) => category === undefined))
       expect(analyzeFixture(analyzer, clusterRecord(objects, { unreadable: { Event: 'forbidden' } }))).toMatchObject({
+        cause: 'forbidden',
         reason: 'forbidden',
       });
   });

@@ -256,6 +256,7 @@ describe('memory-limit-exceeded', () => {
     expect(analyzeFixture(analyzer, clusterRecord(objects, { unreadable: { Pod: 'forbidden' } }))).toMatchObject({
       is: 'unknown',
       source: 'list Pod in shop',
+      cause: 'forbidden',
       reason: 'forbidden',
     });
     expect(

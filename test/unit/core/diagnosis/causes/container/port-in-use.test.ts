@@ -61,7 +61,7 @@ test('names the conflicting container, and returns unknown without logs', () => 
   const withoutConflict = buildPod(other);
   const refused = proxyLogs(withoutConflict, '').map((item) => ({
     ...item,
-    result: { is: 'unknown' as const, reason: 'forbidden' },
+    result: { is: 'unknown' as const, cause: 'forbidden' as const, reason: 'forbidden' },
   }));
   expect(
     analyzeFixture(

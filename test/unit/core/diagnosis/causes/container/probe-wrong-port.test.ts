@@ -274,6 +274,7 @@ describe('probe-wrong-port', () => {
     ).toMatchObject({
       is: 'unknown',
       source: 'list Event in shop',
+      cause: 'forbidden',
       reason: 'forbidden',
     });
     const healthyPod = buildPod([wrong], running('app'), { ready: true });

@@ -132,6 +132,7 @@ describe('container start errors', () => {
         clusterRecord([...cartWithNewRevision([bad]), failingPod], { unreadable: { Event: 'forbidden' } }),
       ),
     ).toMatchObject({
+      cause: 'forbidden',
       reason: 'forbidden',
     });
   });

@@ -227,11 +227,16 @@ describe('variable-missing', () => {
     expect(analyzeFixture(analyzer, clusterRecord(objects))).toMatchObject({
       is: 'unknown',
       source: 'previous logs of pod/shop/cart-b app',
+      cause: 'not_requested',
       reason: 'not collected',
     });
-    const refused: RecordedQuery = { ...log(failingPod, ''), result: { is: 'unknown', reason: 'forbidden' } };
+    const refused: RecordedQuery = {
+      ...log(failingPod, ''),
+      result: { is: 'unknown', cause: 'forbidden', reason: 'forbidden' },
+    };
     expect(analyzeFixture(analyzer, clusterRecord(objects, { reads: [refused] }))).toMatchObject({
       is: 'unknown',
+      cause: 'forbidden',
       reason: 'forbidden',
     });
     expect(
@@ -248,6 +253,7 @@ describe('variable-missing', () => {
     expect(read(unnamedLog)).toMatchObject({
       is: 'unknown',
       source: 'list ReplicaSet in shop',
+      cause: 'uncollected',
       reason: 'not in the snapshot',
     });
   });

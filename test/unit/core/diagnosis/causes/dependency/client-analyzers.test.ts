@@ -95,8 +95,10 @@ test('ignores Kubernetes RBAC errors', () => {
 
 test('reports an unreadable log as an evidence gap', () => {
   const record = buildDatabaseScenario([{ name: 'books', message: 'x' }]);
-  for (const read of record.reads) if (read.query.verb === 'logs') read.result = { is: 'unknown', reason: 'forbidden' };
+  for (const read of record.reads)
+    if (read.query.verb === 'logs') read.result = { is: 'unknown', cause: 'forbidden', reason: 'forbidden' };
   expect(analyzeDeployment(analyzer('workload.authentication-failed'), record, 'books')).toMatchObject({
+    cause: 'forbidden',
     reason: 'forbidden',
   });
 });

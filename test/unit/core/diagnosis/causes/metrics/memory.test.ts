@@ -131,6 +131,7 @@ test.each([
 test('returns unknown if the metrics query fails', () => {
   expect(analyzeFixture(memoryLeak, stateWithTelemetry(cart(), { metricsError: 'forbidden' }))).toMatchObject({
     is: 'unknown',
+    cause: 'forbidden',
     reason: 'forbidden',
   });
 });
