@@ -13,7 +13,6 @@ import {
   mayHaveHelped,
   type Verification,
 } from '../../../contracts/remediation/verification.ts';
-import { formatDuration } from '../../../views/common/time.ts';
 import { hasEndedByItself } from './credit.ts';
 import { canWatch } from './measure.ts';
 import { recheckSeconds } from './schedule.ts';
@@ -72,8 +71,7 @@ function concludeFix(plan: Plan, verification: Verification): Conclusion {
           ...ended,
           update: { outcome: 'unverified', reason: describeUnmeasured(plan, verification) },
         };
-      const notice = `Checks continue for up to ${formatDuration(recheckSeconds)}.`;
-      return { next: 'close', ...recheck, update: { outcome: 'unverified', reason: `${message} ${notice}` } };
+      return { next: 'close', ...recheck, update: { outcome: 'unverified', reason: message } };
     }
   }
 }
