@@ -6,6 +6,9 @@ import type { Resolver } from '../shared/outbound.ts';
 /** A request was stopped because it exceeded its time or output limit. */
 export class LimitError extends Error {}
 
+/** A call took longer than its time limit. */
+export class TimeLimitError extends LimitError {}
+
 /** Below the timeout of the Lambda functions. Longer operations are polled. */
 const maxWaitSeconds = 95;
 
@@ -31,7 +34,7 @@ export class Call {
     const seconds = Math.min(options.timeoutSeconds, maxWaitSeconds);
     this.deadline = performance.now() + seconds * 1000;
     const timer = setTimeout(() => {
-      this.stop(new LimitError(`timed out after ${seconds} s${this.isSent ? '' : ' while connecting'}`));
+      this.stop(new TimeLimitError(`timed out after ${seconds} s${this.isSent ? '' : ' while connecting'}`));
     }, seconds * 1000);
     this.onStop(() => clearTimeout(timer));
   }

@@ -10,7 +10,7 @@ import {
 } from '../../../contracts/diagnosis/databases.ts';
 import type { SignalBudget } from '../../../core/platform/ports/evidence-sources.ts';
 import { normalizeLine } from '../../../text/text.ts';
-import { Call, LimitError } from '../../connectors/call.ts';
+import { Call, TimeLimitError } from '../../connectors/call.ts';
 import type { SqlServer } from '../../connectors/sql.ts';
 import { systemResolver } from '../../shared/outbound.ts';
 import { maskLiterals } from '../../shared/sql-literals.ts';
@@ -148,8 +148,7 @@ async function readParts(reading: Omit<Reading, 'readPart'>, read: (reading: Rea
 /** The call's own time limit, PostgreSQL's limits for statements and locks, and those of MySQL and MariaDB. */
 export function isTimeout(error: unknown): boolean {
   const { code = '', errno = 0 } = error as { code?: string; errno?: number };
-  if (error instanceof LimitError) return error.message.startsWith('timed out');
-  return ['57014', '55P03'].includes(code) || [1205, 1969, 3024].includes(errno);
+  return error instanceof TimeLimitError || ['57014', '55P03'].includes(code) || [1205, 1969, 3024].includes(errno);
 }
 
 /** A name with several addresses fails with an error that has no message. */
