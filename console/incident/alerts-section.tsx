@@ -5,7 +5,9 @@ import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import { type ReactNode, useState } from 'react';
+import type { Alert } from '../../src/contracts/alerts/alert.ts';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import { describeAlert } from '../../src/views/incidents/alert-description.ts';
 import { api, saveAs } from '../api/client.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { Section } from '../components/section.tsx';
@@ -50,7 +52,7 @@ export function AlertsSection({ details: { incident, alerts } }: { details: Inci
                   stopped firing for lack of data <Time at={noData.since} />
                 </StatusIndicator>
               )}
-              {alert.description !== undefined && <TextBlock text={alert.description} label="Alert description" />}
+              <Description alert={alert} />
               <KeyValuePairs
                 columns={3}
                 items={Object.entries(alert.labels).map(([name, value]) => ({
@@ -78,4 +80,9 @@ export function AlertsSection({ details: { incident, alerts } }: { details: Inci
       </SpaceBetween>
     </Section>
   );
+}
+
+function Description({ alert }: { alert: Alert }) {
+  const text = describeAlert(alert);
+  return text === undefined ? null : <TextBlock text={text} label="Alert description" />;
 }

@@ -98,6 +98,8 @@ export const Alert = z.strictObject({
   spansClusters: z.literal(true).optional(),
   /** Set if `cluster` is a guess: the deployment's default, or a namesake of an ARN whose account cannot be compared. */
   isClusterAssumed: z.literal(true).optional(),
+  /** The name in the alert, if `cluster` was chosen in its place. */
+  namedCluster: z.string().max(256).optional(),
   namespace: z.string().max(256).optional(),
   workload: z.string().max(256).optional(),
   service: z.string().max(256).optional(),

@@ -3,7 +3,6 @@ import { metricSource } from '../../contracts/aws/resource-types/cloudwatch.ts';
 import { alarmKind, awsKinds } from '../../contracts/aws/resources.ts';
 import { isAwsResource, isKubernetesResource, type Resource } from '../../contracts/common/resource.ts';
 import { type EksIdentity, parseEksArn } from '../../contracts/deployment/clusters.ts';
-import { truncateText } from '../../text/text.ts';
 import { listConnectedClusters, listKnownClusters } from '../platform/access/tenancy/clusters.ts';
 import { loadTenants } from '../platform/access/tenancy/tenants.ts';
 import type { InventoryCluster } from '../platform/ports/cluster.ts';
@@ -14,11 +13,10 @@ import { schemas } from '../platform/store/schemas.ts';
 import type { QueuedDelivery } from './incoming.ts';
 import { type AwsLocation, findAwsLocation } from './labels.ts';
 import { toKubernetesResource } from './load-balancers.ts';
-import { alertLimits, omitUndefined } from './normalize.ts';
+import { omitUndefined } from './normalize.ts';
 
 /** The clusters that the alerts of one webhook can be assigned to. */
 interface ClusterChoices {
-  webhook: string;
   /** The tenant's clusters, and those that its webhooks name before they are connected. */
   known: readonly InventoryCluster[];
   /** The IDs that the webhook may use. */
@@ -52,7 +50,6 @@ export async function resolveClusters(
     ) &&
     (await loadTenants(ports.store, tenant)).primary === tenant;
   const choices: ClusterChoices = {
-    webhook,
     known: ids.map((id) => connected.find((cluster) => cluster.id === id) ?? { id }),
     allowed: limit?.concat(webhookDefault ?? []) ?? ids,
     connected,
@@ -102,13 +99,11 @@ function findAwsReading(alert: Alert, hasCluster: boolean): Resource | undefined
 
 function assignCluster(original: Alert, choices: ClusterChoices): Alert {
   const { cluster: name, ...alert } = original;
-  const { webhook, webhookDefault, allowed } = choices;
+  const { webhookDefault, allowed } = choices;
   if (name === undefined) {
     if (webhookDefault !== undefined) return { ...alert, cluster: webhookDefault };
     const cluster = isAboutKubernetes(alert) ? findDefaultCluster(alert, choices) : undefined;
-    if (cluster === undefined) return alert;
-    const note = `The alert names no cluster, so the default cluster ${cluster} is used.`;
-    return addNote({ ...alert, cluster, isClusterAssumed: true }, note);
+    return cluster === undefined ? alert : { ...alert, cluster, isClusterAssumed: true };
   }
   const arn = parseEksArn(name);
   const namesakes = choices.known.filter(
@@ -117,15 +112,13 @@ function assignCluster(original: Alert, choices: ClusterChoices): Alert {
   const cluster = selectCluster(alert, name, namesakes);
   if (cluster !== undefined && allowed.includes(cluster.id)) {
     if (!arn || getEksIdentity(cluster)) return { ...alert, cluster: cluster.id };
-    const note = `The alert names ${name}. Cluster ${cluster.id} has that name, but its AWS account and Region are not known.`;
-    return addNote({ ...alert, cluster: cluster.id, isClusterAssumed: true }, note);
+    return { ...alert, cluster: cluster.id, isClusterAssumed: true, namedCluster: name };
   }
   // Database operators and brokers use the plain label `cluster` for the workload that the alert is about.
   const mayBeOtherKind =
     alert.labels.cluster === name && alert.workload === name && !alert.alarm && namesakes.length === 0;
   if (!mayBeOtherKind || webhookDefault === undefined) return { ...alert, unknownCluster: name };
-  const note = `"${name}" is not a cluster of webhook ${webhook}, so its default cluster ${webhookDefault} is used.`;
-  return addNote({ ...alert, cluster: webhookDefault, unknownCluster: name }, note);
+  return { ...alert, cluster: webhookDefault, unknownCluster: name, namedCluster: name };
 }
 
 /** Selects the only cluster that a name can mean. EKS names are unique only within an account and Region. */
@@ -190,12 +183,3 @@ export function canBeIn(cluster: InventoryCluster, location: AwsLocation): boole
   const eks = getEksIdentity(cluster);
   return !eks || (['account', 'region'] as const).every((key) => (location[key] ?? eks[key]) === eks[key]);
 }
-
-/** Returns an alert's description without the first line that says which cluster was assumed. */
-export const getSenderDescription = ({ description, isClusterAssumed }: Alert): string | undefined =>
-  isClusterAssumed ? description?.replace(/^.*\n?/, '') : description;
-
-const addNote = (alert: Alert, note: string): Alert => ({
-  ...alert,
-  description: truncateText(`${note}\n${alert.description ?? ''}`.trim(), alertLimits.description),
-});

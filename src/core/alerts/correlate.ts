@@ -252,11 +252,10 @@ export async function buildAlertWrites(context: IngestContext, change: AlertChan
 }
 
 /** An alert that fires again says what is wrong now, which need not be what was wrong when it first fired. */
-const withLatestText = (record: AlertRecord, { title, description, isClusterAssumed }: Alert): AlertRecord =>
-  // The description begins with the assumption, so one without the other would be misread.
-  isClusterAssumed === record.alert.isClusterAssumed
-    ? { ...record, alert: { ...record.alert, title, description } }
-    : record;
+const withLatestText = (record: AlertRecord, { title, description }: Alert): AlertRecord => ({
+  ...record,
+  alert: { ...record.alert, title, description },
+});
 
 /** As many as the highest threshold of flapping needs. */
 const maxReturns = 20;

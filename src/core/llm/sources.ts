@@ -7,6 +7,7 @@ import type { Citation } from '../../contracts/knowledge/citation.ts';
 import { shortenAround } from '../../text/excerpt.ts';
 import { formatWithDiff } from '../../views/diagnosis/evidence.ts';
 import { formatWithResource } from '../../views/diagnosis/observation.ts';
+import { describeAlert } from '../../views/incidents/alert-description.ts';
 import { describeReasons } from '../../views/incidents/status-reason.ts';
 import { formatPassage } from '../../views/knowledge/passage.ts';
 import { mayQuoteLogs } from '../knowledge/log-documents.ts';
@@ -48,7 +49,7 @@ export function listSources(
     describeIncident(details.incident, sendLogs),
     ...details.alerts.slice(0, maxRecords).map(({ alert, ...record }) => ({
       from: `alert ${alert.title} (${getAlertState(record)})`,
-      message: `${alert.description ?? ''}\n${JSON.stringify(redactJson(alert.labels))}`.trim(),
+      message: `${describeAlert(alert) ?? ''}\n${JSON.stringify(redactJson(alert.labels))}`.trim(),
     })),
     ...(sendLogs ? findings : findings.map(omitLogEvidence))
       .slice(0, maxRecords)

@@ -13,7 +13,6 @@ import { getUnexplained, isUnexplained } from '../../../views/diagnosis/gaps.ts'
 import { findMatchingPage } from '../../../views/incidents/matching-page.ts';
 import { formatFindingTitle, formatIncidentTitle } from '../../../views/incidents/overview.ts';
 import { describeReasons } from '../../../views/incidents/status-reason.ts';
-import { getSenderDescription } from '../../alerts/clusters.ts';
 import { describeAttempts, describeCarriedRejections } from './attempts.ts';
 import { excerpt, getCauseContext, listsChangesOnly } from './cause.ts';
 import { hasOwnReason, listCurrentPlans, type OverviewFacts } from './facts.ts';
@@ -176,7 +175,7 @@ function describeAlerts({ incident, alerts, reading }: OverviewFacts): string {
  * It is left out if Mendgate has measured, because values of different times read as a contradiction.
  */
 function quoteAlert(alert: Alert, hasMeasured: boolean): string {
-  const lines = (getSenderDescription(alert) ?? '').split('\n').filter((line) => line.trim() !== '');
+  const lines = (alert.description ?? '').split('\n').filter((line) => line.trim() !== '');
   const summary = (alert.alarm ? lines.slice(0, -1) : lines).slice(0, 1);
   return excerpt((hasMeasured ? summary : lines.slice(0, 2)).map(addPeriod).join(' '));
 }

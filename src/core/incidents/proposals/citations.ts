@@ -10,7 +10,6 @@ import { truncateText } from '../../../text/text.ts';
 import { formatObservation } from '../../../views/diagnosis/observation.ts';
 import { findRunbookUrl } from '../../../views/incidents/matching-page.ts';
 import { formatPassage, shortenPassage } from '../../../views/knowledge/passage.ts';
-import { getSenderDescription } from '../../alerts/clusters.ts';
 import { getCause } from '../../diagnosis/causes/registry.ts';
 import { type AlertPage, findAlertPage } from '../../knowledge/alert-page.ts';
 import { maySendLogs } from '../../knowledge/log-documents.ts';
@@ -179,9 +178,7 @@ function buildQuery(incident: Incident, alerts: readonly Alert[], causes: readon
     ...evidenceGaps.flatMap((gap) => gap.observations ?? []).map(({ message }) => message),
   ];
   const details =
-    causes.length > 0
-      ? causes.map(({ title }) => title)
-      : [alerts[0] && getSenderDescription(alerts[0]), ...symptoms.slice(0, 3)];
+    causes.length > 0 ? causes.map(({ title }) => title) : [alerts[0]?.description, ...symptoms.slice(0, 3)];
   return joinQuery([...names, incident.workload, ...listErrors(incident, causes), ...details]);
 }
 

@@ -13,6 +13,7 @@ import { sanitizeLine, truncateText } from '../../../text/text.ts';
 import { appendUnit, describeOnset, formatThreshold } from '../../../views/alerts/query.ts';
 import { formatWithDiff } from '../../../views/diagnosis/evidence.ts';
 import { formatWithResource, toQuote } from '../../../views/diagnosis/observation.ts';
+import { describeAlert } from '../../../views/incidents/alert-description.ts';
 import { formatPassage } from '../../../views/knowledge/passage.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { findSeriesEnd, formatSeriesEnd } from '../../evidence/metrics/series-end.ts';
@@ -135,9 +136,9 @@ function describeScope(context: ToolContext, { knowledge }: Background): Section
 
 function describeAlerts({ alerts = [] }: Background): Section[] {
   const lines = alerts.map((alert) => {
-    const { title, startedAt, description, labels } = alert;
+    const { title, startedAt, labels } = alert;
     const { alertname: _title, ...others } = maskJson(labels);
-    const parts = [`${title}${startedAt ? ` since ${startedAt}` : ''}`, formatLabels(others), description];
+    const parts = [`${title}${startedAt ? ` since ${startedAt}` : ''}`, formatLabels(others), describeAlert(alert)];
     return sanitizeLine(maskText(parts.filter(Boolean).join('; ')));
   });
   return toSection('context', 'alerts', lines, { share: 600 });

@@ -1,4 +1,5 @@
 import type { Migration } from '../migration.ts';
+import { migrateAlerts } from './alerts.ts';
 import { migrateConversations } from './conversation.ts';
 import { migrateDiagnoses } from './diagnoses.ts';
 import { migrateFlapping } from './flapping.ts';
@@ -22,4 +23,5 @@ export const fromFormat6: readonly Migration[] = [
   migrateStatusReasons,
   migrateNews,
   migrateDiagnoses,
+  migrateAlerts,
 ];

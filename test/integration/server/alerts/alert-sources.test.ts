@@ -171,5 +171,5 @@ test.each([
   const incident = await server.incident();
   expect(incident.cluster).toBe(expected);
   const { bytes } = await server.send('GET', `/api/v1/incidents/${incident.id}`, { as: 'owner' });
-  expect(bytes.includes('default cluster demo is used')).toBe(expected === 'demo');
+  expect(bytes.includes('"namedCluster"')).toBe(expected === 'demo');
 });
