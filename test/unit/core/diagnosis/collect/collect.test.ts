@@ -231,7 +231,9 @@ describe('collectClusterState', () => {
     ['a thrown string', 'password=hunter2', expect.stringMatching(/^failed: password=secret:/)],
   ])('records %s as unknown with a stable reason', async (_, error, reason) => {
     const record = await collect(fakeCluster(objects, { Pod: error }));
-    expect(findResult(record, 'list Pod in shop')).toMatchObject(failedRead(reason));
+    expect(findResult(record, 'list Pod in shop')).toMatchObject(
+      typeof reason === 'string' ? failedRead(reason) : { is: 'unknown', reason },
+    );
     expect(diagnose(record, { namespace: 'shop' })).toMatchObject({ healthy: false, findings: [] });
   });
 
