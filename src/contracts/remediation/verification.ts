@@ -20,6 +20,8 @@ export const Measurement = z.strictObject({
   total: z.number().optional(),
   /** A clause that says what was seen, or why nothing was. Only the latest measurement of each state keeps it. */
   message: z.string().optional(),
+  /** Set if the subject of `message` is left out, because it is the indicator's name. */
+  omitsName: z.literal(true).optional(),
 });
 export type Measurement = z.infer<typeof Measurement>;
 

@@ -91,7 +91,7 @@ function describeBefore(indicator: Indicator): MeasurementCell {
   if (before.some(isBad)) return { is: 'bad', text: describeFailure(indicator, before) };
   if (before.some(({ is }) => is === 'good')) return { is: 'good', text: describeHealth(indicator, before) };
   const latest = before.at(-1);
-  return latest?.is === 'unknown' ? describeDoubt(indicator, latest) : unmeasured;
+  return latest?.is === 'unknown' ? describeDoubt(latest) : unmeasured;
 }
 
 /** The latest state comes first. An earlier failure is added, so that a pause does not look like a recovery. */
@@ -105,13 +105,13 @@ function describeAfter(indicator: Indicator, { rollout, settings }: RecoveryEvid
   const hasOwnPeriod = indicator.kind === 'alert' || indicator.kind === 'trend';
   const failure = after.some(isBad) && !hasOwnPeriod ? describeFailure(indicator, after) : undefined;
   if (latest.is !== 'good') {
-    const { is, text } = describeDoubt(indicator, latest);
+    const { is, text } = describeDoubt(latest);
     return { is, text: failure ? `${text}; earlier: ${failure}` : text };
   }
   const good = after.slice(after.findLastIndex(({ is }) => is !== 'good') + 1);
   const health = describeHealth(indicator, good);
   const unread = after.findLast(({ is }) => is === 'unknown');
-  const earlier = failure ?? (unread && describeDoubt(indicator, unread).text);
+  const earlier = failure ?? (unread && describeDoubt(unread).text);
   if (earlier === undefined || hasOwnPeriod) return { is: 'good', text: health };
   const seconds = sumBy(good, getSeconds);
   return {
@@ -128,8 +128,7 @@ function describeFailure(indicator: Indicator, timeline: Timeline): string {
   const { kind, measurements } = indicator;
   if (kind === 'alert' || kind === 'cause') return words[kind].bad;
   const failure = timeline.slice(timeline.findIndex(isBad), timeline.findLastIndex(isBad) + 1);
-  const { value, message = words[kind].bad } = failure.at(-1) ?? {};
-  const reported = omitName(indicator, message);
+  const { value, message: reported = words[kind].bad } = failure.at(-1) ?? {};
   if (!value) return reported;
   if (kind === 'requests') return describeRequests(failure) ?? reported;
   if (kind === 'availability') return `${formatShare(value)} of the pods unhealthy`;
@@ -138,9 +137,9 @@ function describeFailure(indicator: Indicator, timeline: Timeline): string {
   return isKnownError ? describeErrorRate(failure) : reported;
 }
 
-const describeDoubt = (indicator: Indicator, { is, message }: Measurement): MeasurementCell => ({
+const describeDoubt = ({ is, message }: Measurement): MeasurementCell => ({
   is,
-  text: omitName(indicator, message ?? (is === 'unknown' ? 'cannot be read' : 'too early to tell')),
+  text: message ?? (is === 'unknown' ? 'cannot be read' : 'too early to tell'),
 });
 
 function describeRequests(timeline: Timeline): string | undefined {
@@ -156,10 +155,6 @@ function describeErrorRate(timeline: Timeline): string {
   const seconds = sumBy(timeline, getSeconds);
   return `logged about ${formatCount(Math.max(1, Math.round(errors)), 'time')} in ${formatDuration(seconds)}`;
 }
-
-/** A row already has the name that many messages start with. */
-const omitName = ({ name }: Indicator, message: string): string =>
-  message.startsWith(`${name} `) ? message.slice(name.length + 1) : message;
 
 const formatShare = (share: number): string => (share < 0.01 ? 'under 1 %' : `${Math.round(100 * share)} %`);
 const isBad = ({ is }: Measurement): boolean => is === 'bad';

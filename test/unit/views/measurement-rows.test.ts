@@ -44,7 +44,7 @@ test('a pause does not hide the failure before it', () => {
 });
 
 test('what cannot be read comes first with its source, and a healthy control comes last', () => {
-  const message = 'the requests to web cannot be read (prometheus: no answer)';
+  const message = 'cannot be read (prometheus: no answer)';
   const rows = listRows(
     { relation: 'control', measurements: [count(10, 70, 50)] },
     { kind: 'errors', measurements: [{ from: -60, to: 0, is: 'bad', value: 0.5 }, count(10, 70, 9)] },

@@ -29,6 +29,7 @@ export function describeProblems(courses: readonly Course[]): string {
 function describeProblem({ name, kind }: Indicator, timeline: readonly Measurement[]): string {
   const latest = timeline.findLast(({ is }) => is !== 'good');
   if (latest === undefined) return `there is no measurement of ${name} since the fix took effect`;
+  if (latest.omitsName) return `${name} ${latest.message}`;
   if (latest.is === 'unknown') return latest.message ?? `${name} could not be read`;
   const isCounted = kind === 'requests' && isBad(latest);
   return (

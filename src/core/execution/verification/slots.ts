@@ -35,7 +35,7 @@ export interface Norm {
   /** The requests per second before the incident. They set what is expected if there were none just before the fix. */
   usualRate?: number | undefined;
   /** What a time without requests means once it is too long to be chance, if it means anything. */
-  silence?: Pick<Measurement, 'is' | 'message'> | undefined;
+  silence?: Pick<Measurement, 'is' | 'message' | 'omitsName'> | undefined;
 }
 
 /** Returns the share of failures that counts as usual, given a count from before the incident. */

@@ -136,13 +136,14 @@ function resize(item: Measurement, from: number, to: number): Measurement {
   return { ...item, from, to, total: item.total && (item.total * (to - from)) / (item.to - item.from) };
 }
 
-const trim = ({ from, to, is, value, total, message }: Measurement, messageLength: number): Measurement => ({
+const trim = ({ from, to, is, value, total, message, omitsName }: Measurement, messageLength: number): Measurement => ({
   from: roundTime(from),
   to: roundTime(to),
   is,
   ...(value !== undefined && { value: Number(value.toPrecision(4)) }),
   ...(total !== undefined && { total: roundTime(total) }),
-  ...(messageLength > 0 && message !== undefined && { message: shortenAround(message, messageLength) }),
+  ...(messageLength > 0 &&
+    message !== undefined && { message: shortenAround(message, messageLength), ...(omitsName && { omitsName }) }),
 });
 
 /** Rounds a time to milliseconds. */

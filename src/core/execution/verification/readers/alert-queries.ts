@@ -102,8 +102,7 @@ async function readQuery(
   const sinceEffect = roundTime(now - (rollout.effectAt ?? now));
   const isDue = sinceEffect >= settings.stabilityWindowSeconds;
   const { result, gap } = recorded.result || !isDue ? recorded : ((await collectAlertQuery(context, record)) ?? {});
-  if (result === undefined)
-    return gap === undefined ? undefined : recordSample(round, common, toUnreadable(common.name, gap));
+  if (result === undefined) return gap === undefined ? undefined : recordSample(round, common, toUnreadable(gap));
   if (result.violation === undefined) return undefined;
 
   const { windowSeconds, isObjectStatus, isWork, origin } = result.rule;
@@ -117,8 +116,7 @@ async function readQuery(
       { ...common, lagSeconds: sinceEffect, state: { isOwnRule, dueAt: now } },
       { is: 'good' },
     );
-  const reading =
-    isDue && sinceEffect >= lagSeconds ? await measureQuery(round, context, record, result, common.name) : undefined;
+  const reading = isDue && sinceEffect >= lagSeconds ? await measureQuery(round, context, record, result) : undefined;
   // The cluster's API has already shown the status of the objects, so such a query can only add a doubt.
   if (isObjectStatus)
     return (
@@ -138,13 +136,13 @@ async function readQuery(
   };
   const indicator = reading?.measurements
     ? recordPeriods(round, definition, reading.measurements)
-    : recordSample(round, definition, reading?.doubt ?? toUnsettled(common.name, result));
+    : recordSample(round, definition, reading?.doubt ?? toUnsettled(result));
   const after = selectSince(indicator.measurements, 0);
   // A late sample replaces the note that there was none yet.
   const end = reading?.measurements?.at(-1)?.to ?? Infinity;
   return {
     ...indicator,
-    measurements: [...measureBefore(round, result, common.name), ...after.filter(({ to }) => to <= end)],
+    measurements: [...measureBefore(round, result), ...after.filter(({ to }) => to <= end)],
   };
 }
 
@@ -174,9 +172,10 @@ async function hasViolationEnded(
   return readings.length > 0 && readings.every(hasEnded);
 }
 
-const toUnsettled = (name: string, { rule }: AlertQueryResult): Sample => ({
+const toUnsettled = ({ rule }: AlertQueryResult): Sample => ({
   is: 'pending',
-  message: `${name} still includes the time before the fix${rule.windowSeconds > 0 ? `, because it covers ${formatDuration(rule.windowSeconds)}` : ''}`,
+  omitsName: true,
+  message: `still includes the time before the fix${rule.windowSeconds > 0 ? `, because it covers ${formatDuration(rule.windowSeconds)}` : ''}`,
 });
 
 /**
@@ -188,7 +187,6 @@ async function measureQuery(
   context: QueryContext,
   record: AlertRecord,
   result: AlertQueryResult,
-  name: string,
 ): Promise<{ measurements?: Measurement[]; doubt?: Sample; isSilent?: true; periodSeconds?: number }> {
   const { rule, violation, alarm, source } = result;
   const settledAt = (round.rollout.effectAt ?? 0) + Math.min(rule.windowSeconds, maxConfirmSeconds);
@@ -197,18 +195,18 @@ async function measureQuery(
     // This uses the threshold as it was recorded, so that raising it does not count as a recovery.
     const readings = await readAgain(context, record.alert, result, { stepSeconds, minSeconds: round.windowSeconds });
     const [reading] = readings;
-    if (reading === undefined) return { doubt: toUnreadable(name, `${source} no longer has it`) };
-    const all = selectSince(measureReading(round, reading, name), round.rollout.effectAt ?? 0);
+    if (reading === undefined) return { doubt: toUnreadable(`${source} no longer has it`) };
+    const all = selectSince(measureReading(round, reading), round.rollout.effectAt ?? 0);
     // The time of a sample is rounded down to a second.
     const measurements = all.filter(({ to }) => to + 1 >= settledAt);
     const last = measurements.at(-1);
     if (rule.isObjectStatus) {
       const isViolated = isCurrent(reading.conditionTimes?.at(-1) ?? 0, round.now, reading.stepSeconds);
-      return isViolated ? { doubt: { is: 'bad', message: `${name} still violates its rule` } } : {};
+      return isViolated ? { doubt: { is: 'bad', omitsName: true, message: 'still violates its rule' } } : {};
     }
     const periodSeconds = getDelay(result) > 0 ? Math.min(reading.stepSeconds, maxPeriodSeconds) : 0;
     const toUnknown = (problem: string) => ({
-      doubt: { is: 'unknown' as const, message: `${name} ${problem}` },
+      doubt: { is: 'unknown' as const, omitsName: true as const, message: problem },
       periodSeconds,
     });
     const age = round.elapsedSeconds - (all.at(-1)?.to ?? round.rollout.effectAt ?? 0);
@@ -228,24 +226,24 @@ async function measureQuery(
       ? toUnknown(`returns no data for ${vanished}, which violated its rule`)
       : { measurements, periodSeconds };
   } catch (error) {
-    return { doubt: toUnreadable(name, describeFailure(source, error)) };
+    return { doubt: toUnreadable(describeFailure(source, error)) };
   }
 }
 
 /** Uses what the diagnosis has read, so that the time before the fix costs no query. */
-function measureBefore(round: Round, result: AlertQueryResult, name: string): Measurement[] {
+function measureBefore(round: Round, result: AlertQueryResult): Measurement[] {
   const { rule, series } = result;
   const [measure = { query: '' }] = rule.measures;
   // The plan's start is the reference, so that a later step of the clock does not move these.
   const start = { ...round, now: round.startedAt, elapsedSeconds: 0 };
-  const all = measureReading(start, { measure, series, stepSeconds: getSpacing(series) ?? 1 }, name);
+  const all = measureReading(start, { measure, series, stepSeconds: getSpacing(series) ?? 1 });
   const end = all.at(-1)?.to ?? 0;
   const recent = selectSince(all, end + getEarlierPeriods(round).baseline.from);
-  return recent.some(isBad) ? recent : [{ from: -1, to: 0, is: 'bad', message: `${name} violated its rule` }];
+  return recent.some(isBad) ? recent : [{ from: -1, to: 0, is: 'bad', omitsName: true, message: 'violated its rule' }];
 }
 
 /** Each sample stands for one step. Its value is its distance from the threshold, which shows whether a backlog drains. */
-function measureReading(round: Round, reading: Reading, name: string): Measurement[] {
+function measureReading(round: Round, reading: Reading): Measurement[] {
   const {
     measure: { threshold },
     series,
@@ -262,12 +260,12 @@ function measureReading(round: Round, reading: Reading, name: string): Measureme
     };
     const [worst] = (violations.get(time) ?? []).map(([, value]) => value).sort((a, b) => getExcess(b) - getExcess(a));
     if (worst !== undefined && threshold !== undefined) {
-      const message = `${name} returns ${formatValue(worst)} (alerts at ${formatThreshold(threshold)})`;
-      return { ...period, is: 'bad', value: getExcess(worst), message };
+      const message = `returns ${formatValue(worst)} (alerts at ${formatThreshold(threshold)})`;
+      return { ...period, is: 'bad', value: getExcess(worst), omitsName: true, message };
     }
     // If the measure is within its threshold, another part of the rule is met, and that has no earlier value to compare.
     return conditionTimes.includes(time)
-      ? { ...period, is: threshold ? 'pending' : 'bad', message: `${name} violates its rule` }
+      ? { ...period, is: threshold ? 'pending' : 'bad', omitsName: true, message: 'violates its rule' }
       : { ...period, is: 'good' };
   });
   return measurements.filter(({ to }) => to <= round.elapsedSeconds);

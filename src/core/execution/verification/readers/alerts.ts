@@ -33,7 +33,7 @@ function readAlert(round: Round, record: AlertRecord): Indicator | undefined {
   const { alert, fingerprint, resolvedAt, noData } = record;
   const id = `alert ${fingerprint}`;
   const name = `the alert "${truncateText(alert.title, 120)}"`;
-  const sample = measureAlert(round, record, name);
+  const sample = measureAlert(round, record);
   // An alert without data shows nothing, and neither does one that had resolved before the plan started.
   // What was seen counts for more than the time, because the clock may have been set back.
   const wasSeenFiring = selectBefore(findIndicator(round, id)?.measurements ?? []).some(isBad);
@@ -51,7 +51,7 @@ function readAlert(round: Round, record: AlertRecord): Indicator | undefined {
   );
   const wasFiring = isTelling && (alert.startedAt ?? record.receivedAt) <= round.startedAt;
   if (!wasFiring) return indicator;
-  const before = { from: -1, to: 0, is: 'bad', message: `${name} was firing` } as const;
+  const before = { from: -1, to: 0, is: 'bad', omitsName: true, message: 'was firing' } as const;
   return {
     ...indicator,
     measurements: addMeasurements(
@@ -71,19 +71,20 @@ const isWork = (round: Round, record: AlertRecord): boolean =>
   findIndicator(round, getQueryId(record)) === undefined;
 
 /** A flapping alert also resolves without a fix, so it must stay resolved for longer than it has taken to fire again. */
-function measureAlert(round: Round, record: AlertRecord, name: string): Sample {
+function measureAlert(round: Round, record: AlertRecord): Sample {
   const { now, elapsedSeconds, rollout } = round;
   const { alert, noData, resolvedAt = noData?.since } = record;
   if (resolvedAt === undefined)
-    return { is: 'bad', message: `${name} is still firing in ${getSourceTitle(alert.source)}` };
+    return { is: 'bad', omitsName: true, message: `is still firing in ${getSourceTitle(alert.source)}` };
   const periodSeconds = Math.max(0, ...(alert.alarm?.metrics ?? []).map((metric) => metric.periodSeconds ?? 0));
   if (isWork(round, record) && elapsedSeconds - (rollout.effectAt ?? 0) < periodSeconds)
-    return { is: 'pending', message: `${name} still includes the time before the fix` };
+    return { is: 'pending', omitsName: true, message: 'still includes the time before the fix' };
   const cycleSeconds = getCycleSeconds(round, record);
   if (cycleSeconds === 0 || secondsBetween(resolvedAt, now) >= cycleSeconds) return { is: 'good' };
   return {
     is: 'pending',
-    message: `${name} is flapping, so it must stay resolved for ${formatDuration(cycleSeconds)}`,
+    omitsName: true,
+    message: `is flapping, so it must stay resolved for ${formatDuration(cycleSeconds)}`,
   };
 }
 

@@ -121,7 +121,7 @@ async function readWorkload(round: Round, watched: WatchedWorkload): Promise<Ind
     );
   } catch (error) {
     const name = `the counted requests to ${formatResource(object)}`;
-    const failure = toUnreadable(name, toGapReason(error));
+    const failure = toUnreadable(toGapReason(error));
     // Until a source has answered, one indicator stands in for those that it may have.
     if (known.length === 0)
       return [recordSample(round, { id: getId(object), name, resource: object, kind: 'requests', relation }, failure)];
@@ -181,19 +181,20 @@ function measureSince(
     traffic: recordTraffic(counter.baseline.traffic, slots, end),
   };
   // A workload without ready pods has nothing to report. Its availability says whether that is bad.
-  const describeSilence = (subject: string) => ({
+  const unreported = {
     is: isServing ? ('unknown' as const) : ('pending' as const),
-    message: `${subject} are no longer reported by source ${source}`,
-  });
+    omitsName: true as const,
+    message: `are no longer reported by source ${source}`,
+  };
   const step =
     getStep(slots) ?? findIndicator(round, getGroupId(workload, counter, getGroups(counter)[0]))?.stepSeconds;
   const isStale = period.to - end > (step ?? slotSeconds) + maxDelaySeconds;
-  const stale = { from: end, to: period.to, ...describeSilence(`the requests to ${formatResource(object)}`) };
+  const stale = { from: end, to: period.to, ...unreported };
 
   return toIndicators(round, workload, { source, name, baseline }, slots, (group, previous) => {
     const earlier = selectBefore(previous, period.from);
     const canFallSilent = relation !== 'control' && group === getGroups(counter)[0];
-    const silence = canFallSilent ? describeSilence(formatGroup(workload, counter, group)) : undefined;
+    const silence = canFallSilent ? unreported : undefined;
     function measure(counted: readonly RouteSlot[]): Measurement[] {
       const counts = countGroup(counted, group, baseline.routes, checks);
       const telling = group === 'failed' ? dropUntelling(counts, baseline, checks) : counts;

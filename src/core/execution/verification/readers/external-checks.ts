@@ -28,8 +28,8 @@ export async function readExternalChecks(round: Round): Promise<Indicator[]> {
   for (const resource of await listCheckedObjects(round)) {
     const [id, name] = [`checks ${toTargetKey(resource)}`, `the external checks of ${formatResource(resource)}`];
     const wasReported = findIndicator(round, id)?.measurements.some(({ is }) => is !== 'unknown');
-    const missing: Sample = { is: 'unknown', message: `${name} are no longer reported` };
-    const sample = await inspect(round, resource, (cluster) => measureChecks(cluster, resource, name));
+    const missing: Sample = { is: 'unknown', omitsName: true, message: 'are no longer reported' };
+    const sample = await inspect(round, resource, (cluster) => measureChecks(cluster, resource));
     if (sample || wasReported)
       indicators.push(
         recordSample(round, { id, name, resource, kind: 'metric', isWork: true, lagSeconds }, sample ?? missing),
@@ -44,9 +44,9 @@ async function listCheckedObjects(round: Round): Promise<Resource[]> {
   return dedupe([...(await expand(round, named, resolveServices)).map(toTarget), ...named]);
 }
 
-function measureChecks(cluster: ClusterState, resource: Resource, name: string): Sample | undefined {
+function measureChecks(cluster: ClusterState, resource: Resource): Sample | undefined {
   const gap = findSignalGap(cluster, 'checks', resource.namespace);
-  if (gap !== undefined) return toUnreadable(name, gap);
+  if (gap !== undefined) return toUnreadable(gap);
   const read = cluster.signals('checks', resource.namespace);
   const checks = (read.is === 'found' ? read.items : []).filter(
     ({ target }) => target.kind === resource.kind && target.name === resource.name,

@@ -79,7 +79,7 @@ export async function readMetrics(round: Round): Promise<Indicator[]> {
     if (gap !== undefined) {
       const name = `the metrics of ${formatResource(object)}`;
       const definition = { id: `metrics ${toTargetKey(object)}`, name, resource: object, kind: 'metric' } as const;
-      indicators.push(recordSample(round, definition, toUnreadable(name, gap)));
+      indicators.push(recordSample(round, definition, toUnreadable(gap)));
     }
     for (const state of new Map([...found, ...known].map((item) => [item.name, item])).values())
       if (!isReplaced(state))
@@ -126,10 +126,10 @@ async function readMetric(round: Round, object: Resource, state: State): Promise
       ? listLiveMetrics(cluster, view, state.name).filter(({ current }) => current !== undefined)
       : [];
     const gap = findSignalGap(cluster, 'metrics', object.namespace);
-    if (gap !== undefined && isKnown) return recordSample(round, definition, toUnreadable(name, gap));
+    if (gap !== undefined && isKnown) return recordSample(round, definition, toUnreadable(gap));
     if (metrics.length === 0) {
       const is = listReadyPods(view).length > 0 ? 'unknown' : 'pending';
-      return recordSample(round, definition, { is, message: `${name} is no longer reported` });
+      return recordSample(round, definition, { is, omitsName: true, message: 'is no longer reported' });
     }
     if (metrics.some(({ samples }) => samples.length < 2))
       return recordSample(
@@ -148,7 +148,7 @@ async function readMetric(round: Round, object: Resource, state: State): Promise
 /** Each sample stands for the time since the one before it. */
 function measureSeries(
   round: Round,
-  { id, name }: Definition,
+  { id }: Definition,
   object: Resource,
   state: State,
   metrics: readonly Metric[],
@@ -179,7 +179,7 @@ function measureSeries(
   const unread = getUnreadPeriod(round, timeline);
   const isStale = unread !== undefined && unread.to - unread.from > seriesLagSeconds;
   return isStale
-    ? addMeasurements(timeline, [{ ...unread, is: 'unknown', message: `${name} has no recent sample` }])
+    ? addMeasurements(timeline, [{ ...unread, is: 'unknown', omitsName: true, message: 'has no recent sample' }])
     : timeline;
 }
 

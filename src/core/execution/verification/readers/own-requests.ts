@@ -108,7 +108,9 @@ export async function readOwnRequests(round: Round): Promise<Indicator[]> {
   };
   if (!(await isKubeletPath(round, address.url))) definition.isWork = true;
   if (problem !== undefined)
-    return [recordSample(round, definition, { is: 'unknown', message: `${name} cannot be sent (${problem})` })];
+    return [
+      recordSample(round, definition, { is: 'unknown', omitsName: true, message: `cannot be sent (${problem})` }),
+    ];
   return [{ ...definition, relation: 'affected', reader: round.reader, measurements: measured }];
 }
 

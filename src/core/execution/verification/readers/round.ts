@@ -81,15 +81,15 @@ export function markUnknown(round: Round, reason: string, relation: Indicator['r
   const own = listOwnIndicators(round);
   const placeholder: Definition = { id: round.reader, name: `the ${round.reader}`, kind: 'metric', relation };
   return (own.length > 0 ? own : [placeholder]).map((definition) =>
-    recordSample(round, definition, toUnreadable(definition.name, reason)),
+    recordSample(round, definition, toUnreadable(reason)),
   );
 }
 
-/** Returns the sample for a read that has failed. */
-export const toUnreadable = (name: string, reason: string): Sample => ({
-  is: 'unknown',
-  message: `${name} cannot be read (${reason.replace(/\.$/, '')})`,
-});
+/** Returns the sample for a read that has failed. `subject` is what was read, if that is not the indicator itself. */
+export function toUnreadable(reason: string, subject?: string): Sample {
+  const message = `cannot be read (${reason.replace(/\.$/, '')})`;
+  return { is: 'unknown', ...(subject ? { message: `${subject} ${message}` } : { message, omitsName: true }) };
+}
 
 /** Returns the redacted message of an error. */
 export const describeError = (error: unknown): string => shortenAround(redactText(toMendgateError(error).message), 300);

@@ -141,7 +141,7 @@ function recordHealth(round: Round, definition: Definition, state: TargetState &
   if (previous?.state === current.state && !hasFlapped) return recordSample(round, current, { is: 'good' });
   const now = round.elapsedSeconds;
   return recordPeriods(round, current, [
-    { from: last.to, to: now, is: 'pending', message: `${definition.name} changed between two checks` },
+    { from: last.to, to: now, is: 'pending', omitsName: true, message: 'changed between two checks' },
     { from: now, to: now, is: 'good' },
   ]);
 }

@@ -82,7 +82,9 @@ async function readRisk(round: Round, id: string, previous: Risk): Promise<Indic
   const name = `${subjects[type]} of ${formatResource(resource)}`;
   // Time that passes is no sign that a fix has helped, so a delayed failure is not bad before it.
   const before: Sample =
-    type === 'delayed_failure' ? { is: 'pending' } : { is: 'bad', message: `${name} had run out or was growing` };
+    type === 'delayed_failure'
+      ? { is: 'pending' }
+      : { is: 'bad', omitsName: true, message: 'had run out or was growing' };
   const { risk, sample } = round.isBeforeFix
     ? { risk: previous, sample: before }
     : await inspect(round, resource, (cluster, view) => measureRisk(round, previous, cluster, view));
@@ -109,7 +111,7 @@ function measureRisk(
   const samples = addSample(risk.samples, now - timing.stableSeconds - 1, usage?.at ?? now, usage?.value);
   const next = { ...risk, samples };
   const gap = usage === undefined ? findSignalGap(cluster, 'metrics', object.namespace) : undefined;
-  if (gap !== undefined) return { risk: next, sample: toUnreadable(`the metrics of ${formatResource(object)}`, gap) };
+  if (gap !== undefined) return { risk: next, sample: toUnreadable(gap, `the metrics of ${formatResource(object)}`) };
   if (next.type === 'full_volume') return { risk: next, sample: measureFilling(next, timing) };
   const container = view?.template.spec.containers.find(({ name }) => name === (object.container ?? name));
   return { risk: next, sample: measureLeak(next, getMemoryLimit(container), timing, usage !== undefined) };

@@ -84,7 +84,7 @@ function readBacklog(round: Round, record: ClusterStateRecord, resource: Resourc
   const timing = { lagSeconds: backlogLagSeconds, stepSeconds: periodSeconds };
   const definition: Definition = { id, name, resource, kind: 'metric', isWork: true, ...timing };
   const gap = findMetricsGap(record, resource);
-  if (!queue || gap) return recordSample(round, definition, toUnreadable(name, gap ?? 'it was not read'));
+  if (!queue || gap) return recordSample(round, definition, toUnreadable(gap ?? 'it was not read'));
   const value = queue.state.visible + queue.state.inFlight;
   const message = `${label} has a backlog of ${formatCount(value, 'message')}`;
   return recordSample(round, definition, hasBacklog(queue) ? { is: 'bad', value, message } : { is: 'good' });
@@ -113,7 +113,7 @@ function readRequests(round: Round, record: ClusterStateRecord, resource: Resour
   const counts = view ? countMinutes(round, view, role) : [];
   const isImpossible = counts.some(({ total, failed }) => !Number.isFinite(total) || failed < 0);
   const gap = isImpossible ? 'they have impossible values' : findMetricsGap(record, resource);
-  if (gap !== undefined) return recordSample(round, definition, toUnreadable(`the metrics of ${label}`, gap));
+  if (gap !== undefined) return recordSample(round, definition, toUnreadable(gap, `the metrics of ${label}`));
   const { plan } = round.proposal;
   // The time of an undo is that of the fix, and what came just before that was the fault.
   const changedAt = plan.action.id === undoActionId ? undefined : parseInstant(plan.action.params.at);

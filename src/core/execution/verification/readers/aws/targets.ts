@@ -121,7 +121,7 @@ function readCause(round: Round, record: ClusterStateRecord): Indicator | undefi
   const problem = view && rule.detect(view)?.evidence.join('; ');
   if (problem !== undefined) return recordSample(round, definition, { is: 'bad', message: problem });
   const gap = findMetricsGap(record, plan.target);
-  if (gap !== undefined) return recordSample(round, definition, toUnreadable(`the metrics of ${label}`, gap));
+  if (gap !== undefined) return recordSample(round, definition, toUnreadable(gap, `the metrics of ${label}`));
   const message = `the state and metrics of ${label} do not show recovery`;
   return recordSample(round, definition, { is: 'pending', message });
 }

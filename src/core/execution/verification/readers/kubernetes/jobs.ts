@@ -95,7 +95,7 @@ export async function readJobs(round: Round): Promise<Indicator[]> {
     const common = { id: getId(resource), name, resource };
     const sample: Sample | undefined = round.isBeforeFix
       ? { is: 'bad', message: `${formatResource(resource)} did not complete` }
-      : await inspect(round, resource, (cluster) => measureRuns(round, cluster, resource, name));
+      : await inspect(round, resource, (cluster) => measureRuns(round, cluster, resource));
     if (sample === undefined) continue;
     // The next run may be a day away. Waiting for it is no failure, and must not withhold what other work confirms.
     const definition: Definition =
@@ -108,9 +108,9 @@ export async function readJobs(round: Round): Promise<Indicator[]> {
 }
 
 /** Returns undefined for a Job that has failed for good, if nothing runs in its place. */
-function measureRuns(round: Round, cluster: ClusterState, series: Target, name: string): Sample | undefined {
+function measureRuns(round: Round, cluster: ClusterState, series: Target): Sample | undefined {
   const all = listRuns(round.proposal.plan, cluster, series);
-  if (!Array.isArray(all)) return toUnreadable(name, all.reason);
+  if (!Array.isArray(all)) return toUnreadable(all.reason);
   const isNew = (job: KubeObject) => isSince(job.metadata.creationTimestamp, round.startedAt);
   // An earlier run may have used up its retries before the fix, so only its success says something.
   const runs = all.filter(
@@ -126,7 +126,7 @@ function measureRuns(round: Round, cluster: ClusterState, series: Target, name: 
   // A finished run can be deleted at once.
   const previous = findIndicator(round, getId(series))?.measurements.at(-1);
   if (previous !== undefined && previous.from >= 0 && isConclusive(previous) && runs.length === 0)
-    return { is: previous.is, message: previous.message };
+    return { is: previous.is, message: previous.message, omitsName: previous.omitsName };
   if (series.kind === 'Job' && runs.length === 0) return undefined;
   return { is: 'pending', message: `${formatResource(series)} has not completed a run since the fix` };
 }

@@ -121,7 +121,7 @@ const getRequestsId = (workload: Resource): string => `logged requests ${toTarge
 
 const toUnread = (workload: Resource, log: Exclude<LogReading, { is: 'read' }>, period: Period): Measurement => ({
   ...period,
-  ...toUnreadable(`the logs of ${formatResource(workload)}`, log.reason),
+  ...toUnreadable(log.reason, `the logs of ${formatResource(workload)}`),
   ...(log.is === 'no_pods' && { is: 'pending' }),
 });
 
