@@ -93,7 +93,7 @@ function assessHealth(courses: readonly Course[], evidence: RecoveryEvidence): A
   const remaining = run && trends.length === 0 ? getRemainingSeconds(run) : Infinity;
   const expectedSeconds =
     rollout.waitedSeconds + remaining <= maxConfirmSeconds ? toWholeSeconds(remaining) : undefined;
-  const message = run || trends[0] ? describeProgress(run, trends, expectedSeconds) : describeMissingWork(affected);
+  const message = run || trends[0] ? describeProgress(run, trends) : describeMissingWork(affected);
   if (!canStillPass) return conclude('looks_healthy', message);
   return { verdict: 'looks_healthy', reason: 'confirming', message, expectedSeconds };
 }
@@ -115,7 +115,8 @@ function wait(problems: readonly Course[], evidence: RecoveryEvidence): Assessme
   const isOverdue = rollout.is === 'complete' && problems.some(isStuck) && !problems.some(isDecisive);
   if (isOverdue || rollout.waitedSeconds >= limit) return notVerified('overdue', describeProblems(problems));
 
-  if (rollout.is !== 'complete') return { verdict: 'pending', reason: 'rollout', message: describeWait(problems) };
+  if (rollout.is !== 'complete')
+    return { verdict: 'pending', reason: 'rollout', message: describeWait(problems, false) };
   const areAlerts = problems.length > 0 && problems.every(({ indicator }) => indicator.kind === 'alert');
   const expectedSeconds = toWholeSeconds(
     Math.max(window - rollout.waitedSeconds, ...problems.map((course) => estimateWait(course, evidence))),
@@ -123,7 +124,7 @@ function wait(problems: readonly Course[], evidence: RecoveryEvidence): Assessme
   return {
     verdict: 'pending',
     reason: areAlerts && rollout.waitedSeconds >= window ? 'alert' : 'window',
-    message: describeWait(problems, expectedSeconds),
+    message: describeWait(problems, true),
     expectedSeconds,
   };
 }

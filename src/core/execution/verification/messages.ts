@@ -44,12 +44,9 @@ const formatFailedShare = (timeline: readonly Measurement[]): string =>
 export const describeDisturbance = ({ control }: Disturbance): string =>
   `The cause may lie elsewhere, because ${describeProblem(control, selectSince(control.measurements, 0))}`;
 
-/** Says what a verdict waits for, and when it is expected. */
-export function describeWait(problems: readonly Course[], expectedSeconds?: number): string {
-  const expected = expectedSeconds && ` A verdict is expected in ${formatDuration(expectedSeconds)}.`;
-  const isQuiet = problems.length === 0 && expectedSeconds !== undefined;
-  return `${isQuiet ? 'Nothing has failed so far' : `No verdict yet: ${describeProblems(problems)}`}.${expected ?? ''}`;
-}
+/** Says what a verdict waits for. */
+export const describeWait = (problems: readonly Course[], isInEffect: boolean): string =>
+  problems.length === 0 && isInEffect ? 'Nothing has failed so far.' : `No verdict yet: ${describeProblems(problems)}.`;
 
 /** Says what a recovery rests on. */
 export function describeRecovery({ course: { indicator, before }, seconds, requests }: Run): string {
@@ -88,7 +85,7 @@ export function describeMissingWork(affected: readonly Course[]): string {
  * @param run - The indicator of work that is closest to passing, if any showed the fault.
  * @param trends - The leaks and similar faults that could still return.
  */
-export function describeProgress(run: Run | undefined, trends: readonly Course[], expectedSeconds?: number): string {
+export function describeProgress(run: Run | undefined, trends: readonly Course[]): string {
   if (run === undefined || hasPassed(run))
     return `${healthy} It is too early to confirm a recovery, because ${describeProblems(trends)}.`;
   const { course, seconds, requests, requiredSeconds, requiredRequests } = run;
@@ -96,6 +93,5 @@ export function describeProgress(run: Run | undefined, trends: readonly Course[]
     requests < requiredRequests
       ? `${formatCount(requiredRequests, 'good request')} in a row, and ${course.indicator.name} have had ${Math.round(requests)}`
       : `${formatDuration(requiredSeconds)} without a failure in ${course.indicator.name}, and ${formatDuration(seconds)} have passed`;
-  const expected = expectedSeconds ? ` That is expected in ${formatDuration(expectedSeconds)}.` : '';
-  return `${healthy} To confirm a recovery, Mendgate needs ${need}.${expected}`;
+  return `${healthy} To confirm a recovery, Mendgate needs ${need}.`;
 }

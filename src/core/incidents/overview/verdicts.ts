@@ -11,9 +11,8 @@ const confirmationNeed =
 
 /** Says what a verification that goes on is waiting for, and when its verdict is expected. */
 export function describeWait({ canQuote }: OverviewFacts, { verdict, message, expectedSeconds }: Assessment): string {
-  if (canQuote) return message;
   const expected = expectedSeconds && `A verdict is expected in ${formatDuration(expectedSeconds)}.`;
-  return [verdict === 'looks_healthy' && confirmationNeed, expected].filter(Boolean).join(' ');
+  return [canQuote ? message : verdict === 'looks_healthy' && confirmationNeed, expected].filter(Boolean).join(' ');
 }
 
 /** A statement about a recovery, and the plan that it follows. That is absent if no plan was verified. */

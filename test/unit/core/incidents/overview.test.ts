@@ -358,7 +358,11 @@ test.for<[string, Parts, object]>([
   [
     'a recovery that may still be confirmed',
     verifying(confirming),
-    { state: 'verifying', label: 'Looks healthy', next: { text: 'No action is needed. It needs 45 requests.' } },
+    {
+      state: 'verifying',
+      label: 'Looks healthy',
+      next: { text: 'No action is needed. It needs 45 requests. A verdict is expected in 2 min.' },
+    },
   ],
   [
     'to a channel when a confirmation is expected',

@@ -208,7 +208,7 @@ test('time that was not observed does not count', () => {
 });
 
 test.for<[number, Indicator[], string]>([
-  [15, [requests('555|.')], 'Nothing has failed so far. A verdict is expected in 45 s.'],
+  [15, [requests('555|.')], 'Nothing has failed so far.'],
   [60, [requests('555|.')], 'Before the fix, 50 % of requests failed. The last 400 requests in'],
   [60, [requests('555|,')], 'Mendgate needs 45 good requests in a row, and requests have had 4.'],
   [60, [pods('FFF|.')], 'No requests were measured, so the recovery is not confirmed. Give Mendgate the'],
