@@ -209,7 +209,7 @@ describe('investigations', () => {
     expect(read?.result).toEqual({
       is: 'metrics',
       items: expect.arrayContaining(items),
-      gaps: [expect.stringMatching(reason)],
+      gaps: [{ cause: 'source_failed', reason: expect.stringMatching(reason) }],
     });
   });
 
@@ -223,6 +223,7 @@ describe('investigations', () => {
     expect(evidenceGaps).toContainEqual({
       source: 'metrics of shop',
       ref: { type: 'signals', of: 'metrics', namespace: 'shop' },
+      cause: 'source_failed',
       reason: expect.stringMatching(/^source broken failed: no response from 127.0.0.1:1.*Allow outbound/),
     });
   });
