@@ -102,6 +102,7 @@ export const serviceRoutes = defineRoutes(
       maxBodyBytes: 128 * 1024,
       idempotency: 'response',
       ifMatch: 'optional',
+      etag: true,
       response: StoredManifest,
       errors: ['Conflict'],
     },

@@ -21,7 +21,7 @@ export const serviceHandlers = defineHandlers('services', {
     return ok({ items: await Promise.all(manifests.map((stored) => describeManifest(store, tenant, stored))) });
   },
   'save-manifest': async (ports, { user, body, precondition }) =>
-    ok(await saveManifest(ports, user, body, precondition)),
+    okWithEtag(await saveManifest(ports, user, body, precondition)),
   'get-manifest': async ({ store }, { user, params }) =>
     okWithEtag(await requireManifest(store, { tenant: user.tenant, manifest: params.manifest })),
   'delete-manifest': async (ports, request) => {

@@ -60,7 +60,7 @@ export async function saveManifest(
   { tenant, id }: User,
   request: SaveManifestRequest,
   precondition?: Precondition,
-): Promise<StoredManifest> {
+): Promise<Stored<StoredManifest>> {
   const manifest = parseManifest(request.source, 'manifest', {});
   assertStorable(manifest);
   const key = keys.manifest(tenant, manifest.name);
@@ -85,7 +85,7 @@ export async function saveManifest(
       log: [{ at, actor: { kind: 'user', id }, event: 'manifest_saved', subject: manifest.name, detail }],
     };
   });
-  return (await requireManifest(store, { tenant, manifest: manifest.name })).value;
+  return requireManifest(store, { tenant, manifest: manifest.name });
 }
 
 function assertStorable(manifest: ServiceManifest): void {

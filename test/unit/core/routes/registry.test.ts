@@ -26,12 +26,17 @@ describe('the route table', () => {
       // Sign-in routes check their own proof.
       else if (route.group !== 'session') expect(route.auth, route.id).not.toBe('none');
       if (route.auth === 'user') expect(route.roles.length, route.id).toBeGreaterThan(0);
-      // Viewers can sign in and out, subscribe to events and search.
+      // Viewers can sign in and out, subscribe to events, search, and preview a silence, which writes nothing.
       if (
         route.method !== 'GET' &&
-        !['delete-session', 'confirm-login', 'revoke-token', 'create-websocket-ticket', 'search-knowledge'].includes(
-          route.id,
-        )
+        ![
+          'delete-session',
+          'confirm-login',
+          'revoke-token',
+          'create-websocket-ticket',
+          'search-knowledge',
+          'preview-silence',
+        ].includes(route.id)
       )
         expect(route.roles, route.id).not.toContain('viewer');
     }
@@ -73,7 +78,12 @@ describe('API conventions', () => {
     );
     const edits = (routes as readonly Route[]).filter((route) => route.ifMatch !== undefined);
     expect(edits.length).toBeGreaterThan(0);
-    expect(edits.map((route) => route.path).filter((path) => !versioned.has(path))).toEqual([]);
+    // A POST to a collection names its record in the body.
+    const collections = new Set([...versioned].map((path) => path.replace(/\/:\w+$/, '')));
+    const unreadable = edits.filter(
+      ({ method, path }) => !versioned.has(path) && !(method === 'POST' && collections.has(path)),
+    );
+    expect(unreadable.map((route) => route.path)).toEqual([]);
   });
 });
 
