@@ -63,7 +63,7 @@ test('a warning that appears after approval is shown with a new plan', async () 
   const { value: proposal } = await requireItem(ports.store, schemas.proposal, key, 'proposal');
   expect(proposal.policy).toMatchObject({
     verdict: 'needs_approval',
-    reason: expect.stringContaining('the plan is not routine'),
+    grounds: { type: 'warning' },
   });
   expect(listNotices(proposal).filter(({ text }) => text.includes('unavailable during the rollout'))).toHaveLength(1);
   // The new plan has the warning, so it is not replaced again.
