@@ -144,7 +144,7 @@ async function loadRecords(
       ? toRequestView(present.ports, { request, proposal, incident }, present)
       : toRequestFields(request);
   };
-  const rejections = await loadRejections(store, incident);
+  const rejections = await loadRejections(store, incident, values(decisions));
   const requests = await Promise.all(values(approvalRequests).map(toView));
   const waiting = values(proposals).filter(({ id }) =>
     values(remediations).some(({ proposal, status }) => proposal === id && ['planning', 'waiting'].includes(status)),

@@ -4,7 +4,7 @@ import { compareByTime } from '../../contracts/common/time.ts';
 import type { Rejection } from '../../contracts/incidents/comments.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
-import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import type { Decision, Proposal } from '../../contracts/remediation/remediation.ts';
 import { deriveApprovalId } from '../approvals/requests.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Store } from '../platform/ports/storage.ts';
@@ -21,21 +21,31 @@ export interface RejectedFix {
 /** Bounds the reads of one screen. The latest are kept. */
 const maxSources = 20;
 
-/** Loads the rejections of an incident and of those that its alerts came from, oldest first. */
+/**
+ * Loads the rejections of an incident and of those that its alerts came from, oldest first.
+ *
+ * @param decisions - The incident's own decisions, if the caller has read them.
+ */
 export async function loadRejectedFixes(
   store: Store,
   { tenant, id, rejectionsFrom = [] }: Incident,
+  decisions?: readonly Decision[],
 ): Promise<RejectedFix[]> {
   const others = await Promise.all(rejectionsFrom.map((source) => loadOwn(store, tenant, source)));
   const carried = others.flatMap((fixes, index) =>
     fixes.map(({ rejection, plans }) => ({ rejection: { ...rejection, incident: rejectionsFrom[index] }, plans })),
   );
-  return [...carried, ...(await loadOwn(store, tenant, id))].sort((a, b) => compareByTime(a.rejection, b.rejection));
+  return [...carried, ...(await loadOwn(store, tenant, id, decisions))].sort((a, b) =>
+    compareByTime(a.rejection, b.rejection),
+  );
 }
 
 /** Like `loadRejectedFixes`, without the plans. */
-export const loadRejections = async (store: Store, incident: Incident): Promise<Rejection[]> =>
-  (await loadRejectedFixes(store, incident)).map(({ rejection }) => rejection);
+export const loadRejections = async (
+  store: Store,
+  incident: Incident,
+  decisions?: readonly Decision[],
+): Promise<Rejection[]> => (await loadRejectedFixes(store, incident, decisions)).map(({ rejection }) => rejection);
 
 /** Returns the `rejectionsFrom` of an incident that takes over alerts from `source`. */
 export async function carryRejections(
@@ -48,10 +58,16 @@ export async function carryRejections(
   return all.length > 0 ? all.slice(-maxSources) : undefined;
 }
 
-async function loadOwn(store: Store, tenant: string, incident: string): Promise<RejectedFix[]> {
+async function loadOwn(
+  store: Store,
+  tenant: string,
+  incident: string,
+  known?: readonly Decision[],
+): Promise<RejectedFix[]> {
   const pk = incidentPartition(tenant, incident);
-  const decisions = await listItems(store, schemas.decision, pk, prefixes.decision);
-  const votes = decisions.map(({ value }) => value).filter(({ verdict }) => verdict === 'rejected');
+  const decisions =
+    known ?? (await listItems(store, schemas.decision, pk, prefixes.decision)).map(({ value }) => value);
+  const votes = decisions.filter(({ verdict }) => verdict === 'rejected');
   if (votes.length === 0) return [];
   const proposals = (await listItems(store, schemas.proposal, pk, prefixes.proposal)).map(({ value }) => value);
   return votes.flatMap(({ approvalRequest, by, at, reason }) => {

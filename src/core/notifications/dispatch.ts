@@ -7,7 +7,7 @@ import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { anyRequest, deleteItem, type Stored, schemas } from '../platform/store/schemas.ts';
 import { leaseRow, maxConsecutiveFailures, recordDelay } from './email-retries.ts';
-import { findPendingEmails, type PendingEmails } from './recipients.ts';
+import { findPendingEmails, loadNotifications, type PendingEmails } from './recipients.ts';
 import { type EmailPorts, sendApprovalEmail } from './send.ts';
 
 type NotificationRow = Extract<OutboxRow, { kind: 'notify' }>;
@@ -41,8 +41,7 @@ export async function notifyApprovers(ports: EmailPorts, row: Stored<Notificatio
   const { rev } = leased;
   if (result === 'off') return completeRow(ports, row, rev, [buildSkippedEntry(pending, 'email is not configured')]);
   if (result === undefined) {
-    const notifications =
-      (await findPendingEmails(store, pending.approvalRequest, now))?.notifications ?? pending.notifications;
+    const notifications = await loadNotifications(store, pending.approvalRequest);
     return completeRow(
       ports,
       row,

@@ -39,12 +39,10 @@ export async function findPendingEmails(
   approvalRequest: AnyRequest,
   now: string,
 ): Promise<PendingEmails | undefined> {
-  const { tenant, incident, id, status } = approvalRequest;
+  const { tenant, status } = approvalRequest;
   const isOpen = status === 'pending' || status === 'info_needed';
   if (isOpen && approvalRequest.expiresAt <= now) return undefined;
-  const notifications = (
-    await loadItems(store, schemas.notification, incidentPartition(tenant, incident), prefixes.notification(id))
-  ).map(({ value }) => value);
+  const notifications = await loadNotifications(store, approvalRequest);
   const approvers = await listApprovers(store, tenant);
   const covered = await Promise.all(approvers.map((user) => coversPlan(store, user, approvalRequest)));
   const withEmail = approvers
@@ -90,4 +88,13 @@ async function listDecisions(store: Store, { tenant, incident, id }: AnyRequest)
     .map(({ value }) => value)
     .filter(({ approvalRequest: approvalId, verdict }) => approvalId === id && verdict !== 'need_more_info')
     .toSorted((a, b) => (a.at < b.at ? -1 : 1));
+}
+
+/** Loads the record of what each approver was sent about a request. */
+export async function loadNotifications(
+  store: Store,
+  { tenant, incident, id }: AnyRequest,
+): Promise<NotificationRecord[]> {
+  const pk = incidentPartition(tenant, incident);
+  return (await loadItems(store, schemas.notification, pk, prefixes.notification(id))).map(({ value }) => value);
 }
