@@ -6,7 +6,7 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { AnyRequest } from '../../shared/remediation/request.ts';
 import { toApprovalDetails } from '../../views/api/approvals.ts';
 import { awaitsDecision } from '../../views/decision/steps.ts';
-import { describeHeader } from '../../views/incidents/header.ts';
+import { describeHeader, hidePlanCommands } from '../../views/incidents/header.ts';
 import { requireProposal } from '../approvals/requests.ts';
 import { loadProposalOperations } from '../execution/operation-records.ts';
 import { presentPlan } from '../planning/diff.ts';
@@ -17,26 +17,34 @@ import { listItems, requireItem } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
 import { loadFacts, loadOverview } from './details.ts';
 import { listEarlierAttempts } from './overview/attempts.ts';
-import { type Audience, toRequestView, type ViewPorts } from './request-view.ts';
+import { type Audience, type Subject, toRequestView, type ViewPorts } from './request-view.ts';
 
 type Readers = Parameters<typeof loadOverview>[2];
 
+type Options = Audience & { readers?: Readers };
+
 /** Loads everything that an approver is shown, with secrets redacted. */
-export async function loadApprovalDetails(
+export const loadApprovalDetails = async (
   ports: ViewPorts,
   request: AnyRequest,
-  { readers = 'users', ...audience }: Audience & { readers?: Readers } = {},
-): Promise<ApprovalDetails> {
-  const { store } = ports;
+  options: Options = {},
+): Promise<ApprovalDetails> => loadDetails(ports, await loadSubject(ports.store, request), options);
+
+async function loadSubject(store: Store, request: AnyRequest): Promise<Subject> {
+  const { tenant, incident: id } = request;
   const [{ value: proposal }, { value: incident }] = await Promise.all([
     requireProposal(store, request),
-    requireItem(
-      store,
-      schemas.incident,
-      keys.incident(request.tenant, request.incident),
-      `incident ${request.incident}`,
-    ),
+    requireItem(store, schemas.incident, keys.incident(tenant, id), `incident ${id}`),
   ]);
+  return { request, proposal, incident };
+}
+
+async function loadDetails(
+  ports: ViewPorts,
+  { request, proposal, incident }: Subject,
+  { readers = 'users', ...audience }: Options,
+): Promise<ApprovalDetails> {
+  const { store } = ports;
   const plan = presentPlan(proposal.plan);
   const view = await toRequestView(ports, { request, proposal, incident }, audience);
   const facts = awaitsDecision(view) ? await loadHistory(store, incident, readers) : undefined;
@@ -50,19 +58,21 @@ export async function loadApprovalDetails(
   return omitObjectedCommands(details, [details]);
 }
 
-/** Like `loadApprovalDetails`, for a request that is shown by itself, and so starts with its incident's header. */
+/**
+ * Like `loadApprovalDetails`, for a request that is shown by itself, and so starts with its incident's header.
+ * Only a signed-in `viewer` gets evidence that quotes the plan's commands.
+ */
 export async function loadApprovalWithHeader(
   ports: ViewPorts,
   request: AnyRequest,
-  options: Audience & { readers?: Readers } = {},
+  options: Options = {},
 ): Promise<ApprovalDetails & { header: Header }> {
-  const { tenant, incident: id } = request;
-  const [details, { value: incident }] = await Promise.all([
-    loadApprovalDetails(ports, request, options),
-    requireItem(ports.store, schemas.incident, keys.incident(tenant, id), `incident ${id}`),
-  ]);
+  const subject = await loadSubject(ports.store, request);
+  const { incident, proposal } = subject;
+  const details = await loadDetails(ports, subject, options);
   const overview = await loadOverview(ports, incident, options.readers ?? 'users');
-  return { ...details, header: describeHeader(incident, overview, { ...details, id: request.proposal }) };
+  const header = describeHeader(incident, overview, { ...details, id: request.proposal });
+  return { ...details, header: options.viewer ? header : hidePlanCommands(header, proposal.plan) };
 }
 
 /** Most requests in a list have no decision yet, which saves the read. */

@@ -10,7 +10,7 @@ import { shortenAround } from '../../text/excerpt.ts';
 import { type Change, type Entry, toEntries } from '../../views/decision/section.ts';
 import { formatStep } from '../../views/decision/steps.ts';
 import type { DecisionView } from '../../views/decision/view.ts';
-import { formatNow, hasNow, listWhyLines } from '../../views/incidents/header.ts';
+import { formatNow, hasNow, hiddenCommand, listWhyLines } from '../../views/incidents/header.ts';
 import { listProgressSections } from '../../views/incidents/overview.ts';
 import { sanitizeLines } from './sanitize.ts';
 
@@ -96,4 +96,4 @@ export function summarizeContent({ entries, fix }: MessageContent): MessageConte
 
 /** A text marks a command as code. A single word is only a name. */
 const hideCommands = (text: string): string =>
-  text.replace(/`[^`]*`/g, (code) => (code.includes(' ') ? '[command in Mendgate]' : code));
+  text.replace(/`[^`]*`/g, (code) => (code.includes(' ') ? hiddenCommand : code));

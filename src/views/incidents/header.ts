@@ -5,6 +5,7 @@ import type { Exhibit, IncidentOverview } from '../../contracts/incidents/overvi
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import { isHealthyAgain, type Proposal } from '../../contracts/remediation/remediation.ts';
 import { targetsCluster } from '../../contracts/remediation/step.ts';
+import { listCommandQuotes } from '../../shared/remediation/command-quotes.ts';
 import { shortenAround } from '../../text/excerpt.ts';
 import { toSentence } from '../../text/text.ts';
 import { formatLocation } from '../aws/resources.ts';
@@ -103,6 +104,21 @@ const omitRepeats = (exhibits: readonly Exhibit[]): Exhibit[] =>
     const own = getText(exhibit);
     return !exhibits.map(getText).some((other, at) => (other === own ? at < index : other.includes(own)));
   });
+
+/** Stands for a command in a text whose reader is not signed in. */
+export const hiddenCommand = '[command in Mendgate]';
+
+/** Removes a plan's commands from the evidence of its header. A model can take a command from a line of a log. */
+export function hidePlanCommands(header: Header, { steps }: Plan): Header {
+  const quotes = steps
+    .flatMap((step) => (step.type === 'command' ? [step.command ?? [], step.undo ?? []].flat() : []))
+    .flatMap(listCommandQuotes);
+  const hide = (text: string) => quotes.reduce((rest, quote) => rest.replaceAll(quote, hiddenCommand), text);
+  return {
+    ...header,
+    evidence: header.evidence.map((item) => ({ ...item, caption: hide(item.caption), lines: item.lines.map(hide) })),
+  };
+}
 
 /** Returns the other findings and observations of an overview that its header does not have. */
 export function omitShown({ also, seen }: IncidentOverview, header: Header): Pick<IncidentOverview, 'also' | 'seen'> {

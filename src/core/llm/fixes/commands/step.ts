@@ -8,6 +8,7 @@ import { hasCluster } from '../../../../contracts/diagnosis/cluster-state.ts';
 import type { ProposedStep } from '../../../../contracts/llm/investigation.ts';
 import { commandActionId, ProgramCommand } from '../../../../contracts/remediation/command.ts';
 import type { SourcedCall } from '../../../../contracts/remediation/plan.ts';
+import { listCommandQuotes } from '../../../../shared/remediation/command-quotes.ts';
 import { addPeriod, hiddenCharacters, normalizeLine } from '../../../../text/text.ts';
 import { formatResource } from '../../../../views/common/resource.ts';
 import type { ActionRefusal } from '../../../actions/action.ts';
@@ -166,11 +167,8 @@ function isScaling({ action, params }: ProposedStep): boolean {
 const checkWords = (text: string, { clusterState }: InvestigationSubject): string =>
   normalizeLine(checkMessage(text, readConfiguration(clusterState)), 400);
 
-/** Whether a text has a statement, or what a command runs in a container. */
-function repeatsCommand(text: string, { command }: Judgment): boolean {
-  const words = command.program === 'sql' ? [command.statement] : command.args.slice(command.args.indexOf('--') + 1);
-  return [words.join(' '), ...words].some((part) => part.split(' ').length > 2 && text.includes(part));
-}
+const repeatsCommand = (text: string, { command }: Judgment): boolean =>
+  listCommandQuotes(command).some((quote) => text.includes(quote));
 
 /** Whether a text is itself a command. A sentence does not start with a program, or with a verb in capitals. */
 const isCommand = (text: string, { inspector }: InvestigationSubject): boolean =>
