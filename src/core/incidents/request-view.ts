@@ -24,7 +24,6 @@ import { findObjections } from './objections.ts';
 export type ViewPorts = Pick<Ports, 'store' | 'settings' | 'clock' | 'site'>;
 
 /** A request with the records that it is about. */
-/** A request with its plan and its incident. */
 export interface Subject {
   request: AnyRequest;
   proposal: Proposal;
