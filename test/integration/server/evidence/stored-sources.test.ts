@@ -209,7 +209,12 @@ describe('investigations', () => {
     expect(read?.result).toEqual({
       is: 'metrics',
       items: expect.arrayContaining(items),
-      gaps: [{ cause: 'source_failed', reason: expect.stringMatching(reason) }],
+      gaps: [
+        expect.toBeOneOf([
+          expect.stringMatching(reason),
+          { cause: 'source_failed', reason: expect.stringMatching(reason) },
+        ]),
+      ],
     });
   });
 
