@@ -237,9 +237,9 @@ describe('what an error points to', () => {
   });
 });
 
-test('a long error that the rules have cut is shown with its middle and its end', async () => {
+test('a long error that the rules have cut is shown with more of what surrounds its failure', async () => {
   const line = (port: number) =>
-    `ERROR client 10.0.0.1:${port} ${'while serving '.repeat(20)}table carts ${'called by main '.repeat(40)}was denied`;
+    `ERROR client 10.0.0.1:${port} ${'while serving '.repeat(45)}table carts ${'called by main '.repeat(13)}was denied`;
   const logs = { 'shop/web': [4001, 4002, 4003, 4004, 4005].map(line).join('\n') };
   expect((await (await open({ logs })).getOverview())['logs of pod/shop/web-*']).toMatch(/table carts.*was denied/);
 });
