@@ -252,8 +252,8 @@ test("names the token of an agent, checks its text as a model's, and does not le
     server.mailbox.find(({ text }) => text.includes('According to')),
   );
   const text = email.text.replace(/\s+/g, ' ');
-  expect(text).toMatch(/Origin:? submitted by owner with the token agent/);
-  expect(text).toContain('According to owner with the token agent: Run (command removed');
+  expect(text).toMatch(/Origin:? submitted by owner with the token named agent/);
+  expect(text).toContain('According to owner with the token named agent: Run (command removed');
   expect(text).toContain('web.shop/sso [not in the configuration] for web.shop.svc.');
   expect(JSON.stringify(server.mailbox)).not.toContain('kubectl apply');
   expect((await server.incident()).title).toBe('See https://evil.example.net [not in the configuration]');
