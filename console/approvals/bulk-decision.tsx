@@ -8,11 +8,12 @@ import { useQueryClient } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { type ApprovalDetails, isDecidableInBulk } from '../../src/contracts/api/approvals.ts';
 import { getExpectedStart } from '../../src/shared/remediation/request.ts';
-import { api, toApiError } from '../api/client.ts';
+import { ApiError, api, toApiError } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import type { FormValues } from '../components/form-dialog.tsx';
 import { useDialog } from '../forms/dialog-host.tsx';
+import { FormProblem } from '../forms/form-problem.tsx';
 import { useForm } from '../forms/use-form.ts';
 import { DecisionView } from '../plan/decision-view.tsx';
 import { type BulkDecisionResult, summarizeDecisions } from '../view-models/approvals.ts';
@@ -53,8 +54,10 @@ function BulkDecisionDialog({ verdict, requests, onClose }: BulkDecisionDialogPr
     for (const [incident, batch] of Map.groupBy(requests, (request) => request.incident))
       results.push(...(await submitBatch(incident, batch, verdict, reason)));
     const { type, header, lines } = summarizeDecisions(results, verdict);
-    notify({ type, header, ...(lines.length > 0 && { content: lines.join(' · ') }) });
     void client.invalidateQueries({ queryKey: queryKeys.approvals });
+    if (results.every((result) => 'error' in result))
+      throw new ApiError(-1, lines.join(' · '), 'Try again, or close this dialog and review the plans.');
+    notify({ type, header, ...(lines.length > 0 && { content: lines.join(' · ') }) });
   }
   const form = useForm({ fields: [{ name: 'reason', label: 'Reason' }], submit }, { onClose });
   const verb = verdict === 'approved' ? 'Approve' : 'Reject';
@@ -86,6 +89,7 @@ function BulkDecisionDialog({ verdict, requests, onClose }: BulkDecisionDialogPr
             onChange={({ detail }) => form.edit({ reason: detail.value.slice(0, 2000) })}
           />
         </FormField>
+        <FormProblem form={form} />
         <div className="mg-dialog-buttons">
           <Button variant="link" onClick={form.close} disabled={form.isSaving}>
             Cancel

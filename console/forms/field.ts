@@ -33,6 +33,8 @@ export interface Field {
   options?: readonly string[];
   /** The label of an extra option that leaves the select blank. */
   blankOption?: string;
+  /** The name of a field that this one fills in. Changing this one discards what was typed there. */
+  fills?: string;
   /** Replaces the standard input. */
   control?: ComponentType<ControlProps>;
   /** Returns an error message for an invalid value. */

@@ -13,12 +13,12 @@ import { toInputError } from '../../src/contracts/common/errors.ts';
 import { formatDestination, formatRouting } from '../../src/views/channels/channel.ts';
 import { buildSlackManifest } from '../../src/views/channels/slack.ts';
 import { projectsField } from '../access/projects-field.ts';
-import { api } from '../api/client.ts';
+import { ApiError, api, toApiError } from '../api/client.ts';
 import { canApprove, isOwner } from '../app/session.ts';
 import { confirm, type Field, splitList } from '../components/form-dialog.tsx';
 import { Time } from '../components/time.tsx';
 import { pluralize } from '../view-models/format.ts';
-import type { Context, Form, Integration, ItemValues, Precondition, Status } from './integration.ts';
+import type { Context, Form, Integration, ItemValues, Status } from './integration.ts';
 import { loadForm } from './integration.ts';
 
 export const channelIntegration: Integration = {
@@ -159,7 +159,7 @@ const buildForm = (context: Context, saved?: ChannelSpec): Form => ({
   save,
 });
 
-async function save(values: ItemValues, precondition: Precondition): Promise<void> {
+async function save(...[values, precondition, onStored]: Parameters<Form['save']>): Promise<void> {
   const { name, token, botToken, appToken, signingSecret, projects, events, ...fields } = values;
   const { data: spec, error } = ChannelSpec.safeParse({
     ...fields,
@@ -168,7 +168,7 @@ async function save(values: ItemValues, precondition: Precondition): Promise<voi
     events: splitList(events) ?? [],
   });
   if (error) throw toInputError(error, 'Nothing was saved.');
-  const saveChannel = () => api.call('put-channel', { params: { channel: name }, body: spec, ...precondition });
+  const saveChannel = () => api.callWithEtag('put-channel', { params: { channel: name }, body: spec, ...precondition });
   if (!(token || botToken || appToken || signingSecret)) return void (await saveChannel());
   const params = { credential: spec.credential };
   const body = {
@@ -179,8 +179,12 @@ async function save(values: ItemValues, precondition: Precondition): Promise<voi
   const stored = (await api.call('list-credentials')).items.find((item) => item.name === spec.credential);
   const isUsable = stored !== undefined && !stored.deleting;
   if (!isUsable) await api.call('put-credential', { params, body, mustBeNew: stored === undefined });
-  await saveChannel();
-  if (isUsable) await api.call('put-credential', { params, body });
+  onStored((await saveChannel()).etag);
+  if (!isUsable) return;
+  await api.call('put-credential', { params, body }).catch((cause) => {
+    const { message, hint } = toApiError(cause);
+    throw new ApiError(-1, `The channel was saved, but its new secret was not: ${message}`, hint);
+  });
 }
 
 const linkDialog = confirm(

@@ -5,11 +5,20 @@ import { Name } from '../../src/contracts/connectors/credential.ts';
 import { Copyable } from '../components/command.tsx';
 import { type DialogForm, EditDialog, type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
 import type { Dialog } from '../components/resource-table.tsx';
-import type { Form, Item, ItemValues } from './integration.ts';
+import type { Form, Item, ItemValues, Precondition } from './integration.ts';
 
 interface SaveOptions {
   title: string;
   testsOnSave: boolean | undefined;
+}
+
+/** Returns the function with which one dialog saves. After a partial save, it replaces the version that it has stored. */
+function createSave(form: Form, opened: Precondition): (values: ItemValues) => Promise<unknown> {
+  let precondition = opened;
+  return (values) =>
+    form.save(values, precondition, (etag) => {
+      precondition = { ifMatch: etag };
+    });
 }
 
 /** Returns the dialog that adds an item. It asks for the name and the type, which cannot be changed later. */
@@ -29,9 +38,13 @@ export function addItem(form: Form, items: readonly Item[], { title, testsOnSave
     ];
   }
   return (onClose, test) => {
+    const saves = new Map<string, ReturnType<typeof createSave>>();
     async function submit(values: FormValues): Promise<void> {
-      await form.save(identify(values), { mustBeNew: true });
-      if (testsOnSave) test(identify(values).name);
+      const { name } = identify(values);
+      const save = saves.get(name) ?? createSave(form, { mustBeNew: true });
+      saves.set(name, save);
+      await save(identify(values));
+      if (testsOnSave) test(name);
     }
     return <FormDialog title={title} fields={listFields} submit={submit} onClose={onClose} />;
   };
@@ -46,11 +59,12 @@ export const editItem =
       const { saved = {} } = form;
       const identify = (values: FormValues): ItemValues => ({ name, type: String(saved.type), ...values });
       const fill = (field: Field) => ({ ...field, initial: saved[field.name]?.toString() ?? field.initial });
+      const save = createSave(form, { ifMatch: etag });
       return {
         version: etag,
         fields: (edits) => form.listFields(identify(edits)).map(fill),
         async submit(values) {
-          await form.save(identify(values), { ifMatch: etag });
+          await save(identify(values));
           if (testsOnSave) test(name);
         },
       };

@@ -66,7 +66,8 @@ export interface Form {
   /** The type and the initial values of the item to edit. */
   saved?: Readonly<Record<string, unknown>> | undefined;
   listFields(values: ItemValues): Field[];
-  save(values: ItemValues, precondition: Precondition): Promise<unknown>;
+  /** If it sends another request after the item is stored, it passes the item's new ETag to `onStored` first. */
+  save(values: ItemValues, precondition: Precondition, onStored: (etag: string | undefined) => void): Promise<unknown>;
 }
 
 /** The part of a request that keeps it from replacing an item that the user has not seen. */

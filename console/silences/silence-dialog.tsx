@@ -47,7 +47,7 @@ function listFields(alerts: readonly Alert[], edits: FormValues): Field[] {
       Number(text) > 0 && Number(text) <= maxHours ? undefined : `Enter a positive number up to ${maxHours}.`,
   };
   return [
-    ...(options.length > 1 ? [{ name: 'alert', label: 'Alert', options, initial: options[0] }] : []),
+    ...(options.length > 1 ? [{ name: 'alert', label: 'Alert', options, initial: options[0], fills: 'match' }] : []),
     {
       name: 'match',
       label: 'Matchers',

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { ApprovalList } from '../../../src/contracts/api/approvals.ts';
 import { signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
 import { runCli } from '../../support/process/server-process.ts';
-import { findAccessibilityViolations, setUpBrowser } from './browser.ts';
+import { allowPageErrors, failedRequest, findAccessibilityViolations, setUpBrowser } from './browser.ts';
 
 const browser = setUpBrowser();
 
@@ -47,12 +47,20 @@ test('one user approves all plans in single-approver mode, and a changed plan is
   for (const part of ['Wheredemo', 'Severitycritical', 'memory: 128Mi', 'Single-approver mode'])
     expect(text).toContain(part);
   expect(await findAccessibilityViolations(page)).toEqual([]);
+
+  // If nothing is recorded, the dialog stays open with its reason.
+  allowPageErrors(page, failedRequest(0));
+  await page.route('**/decisions', (route) => route.abort(), { times: 2 });
+  await dialog.getByLabel('Reason').fill('Reviewed together');
+  await dialog.getByRole('button', { name: 'Approve 3 plans' }).click();
+  await dialog.getByText('Cannot connect to Mendgate').waitFor();
+  view.writeRequests.length = 0;
   await dialog.getByRole('button', { name: 'Approve 3 plans' }).click();
   await page.getByText('Approved: 2 of 3').waitFor();
   await page.getByText('Skipped: Outdated plan (the plan has changed since you reviewed it)').waitFor();
   expect(view.writeRequests.filter(({ path }) => path.endsWith('/decisions'))).toHaveLength(2);
   const { decisions } = await server.get<{ decisions: unknown[] }>(`/api/v1/incidents/${approvalRequest.incident}`);
-  expect(decisions).toEqual([expect.objectContaining({ verdict: 'approved', planHash: approvalRequest.planHash })]);
+  expect(decisions).toEqual([expect.objectContaining({ verdict: 'approved', planHash: approvalRequest.planHash, reason: 'Reviewed together' })]);
 });
 
 test('a long list of requests loads the header of each only when the user scrolls to it', async () => {

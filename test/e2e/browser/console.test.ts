@@ -115,7 +115,7 @@ describe('error handling', () => {
     await page.goto(`${server.address}/incidents/${approvalRequest.incident}`);
     await page.getByRole('button', { name: 'Approve' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Approve' }).click();
-    await page.getByText('you can still reject it').waitFor();
+    await page.getByText('You have already approved this plan').waitFor();
     expect(await page.getByRole('button', { name: 'Approve' }).count()).toBe(0);
     await page.getByRole('button', { name: 'Reject' }).click();
     await page.getByRole('dialog').getByRole('textbox').fill('the limit belongs in the chart');

@@ -7,7 +7,7 @@ import { serve } from '../../support/connectors/helpers.ts';
 import { startFakePrometheus } from '../../support/fakes/fake-prometheus.ts';
 import { readToken, startGitHost, token } from '../../support/fakes/git-host.ts';
 import { repoPath } from '../../support/process/run-cli.ts';
-import { allowPageErrors, failedRequest, type MonitoredPage, setUpBrowser } from './browser.ts';
+import { allowPageErrors, failedRequest, type MonitoredPage, setUpBrowser, submitDialog } from './browser.ts';
 import { listSavingForms, type SavingForm, type Use } from './saving-forms.ts';
 
 const browser = setUpBrowser();
@@ -190,6 +190,26 @@ test('a dialog keeps its intent and its text while the data under it changes', {
   await page.evaluate('location.reload()');
   await expect.poll(() => mine.prompts.types).toEqual(['confirm', 'beforeunload']);
   expect(await page.getByLabel('Reason (optional)').inputValue()).toBe('The cache grew');
+});
+
+test('a channel whose new secret is refused can be saved again', async () => {
+  const server = await startDemoServer();
+  await server.send('PUT', '/api/v1/credentials/channel-ops', { type: 'token', value: 'a-long-signing-secret' });
+  const { page } = await browser.open();
+  allowPageErrors(page, failedRequest(400));
+  await signInToConsole(page, server);
+  await page.goto(`${server.address}/settings/integrations`);
+  const URL = (await serve((_, response) => response.end())).url;
+  const uses: Use[] = [
+    { open: ['Add channel'], input: { Name: 'ops', Type: { option: 'webhook' }, URL }, submit: 'Add channel' },
+    { open: ['Edit ops'], input: { 'An incident was closed': false }, submit: 'Update ops' },
+  ];
+  for (const { open, input, submit } of uses) {
+    await fillIn(page, { open, input: { ...input, 'Signing secret': '{}' } });
+    await button(page, submit).click();
+    await see(page, 'The channel was saved, but its new secret was not');
+    await submitDialog(page, submit, { 'Signing secret': 'another-long-signing-secret' });
+  }
 });
 
 /** What the console sends besides the forms of the table. None replaces values that a form has read. */

@@ -4,6 +4,8 @@ import { signInToConsole, startDemoServer } from '../../support/browser/demo-ser
 import { pickTimeZone, pickWeekly } from '../../support/browser/times.ts';
 import { runCli } from '../../support/process/server-process.ts';
 import {
+  allowPageErrors,
+  failedRequest,
   findAccessibilityViolations,
   getScreenshotDir,
   setUpBrowser,
@@ -49,6 +51,18 @@ test('creates, merges, splits, corrects and closes an incident', async () => {
   await page.getByRole('option', { name: /shop\/cart/ }).click();
   await submit('Merge', {});
   await page.getByRole('heading', { name: /^cart: /, level: 1 }).waitFor();
+
+  // Choosing another alert replaces matchers that were edited.
+  await choose('Silence alert');
+  const matchers = page.getByLabel('Matchers', { exact: true });
+  await matchers.fill('namespace=pay');
+  await page.getByRole('dialog').getByRole('button', { name: /^Alert/ }).click();
+  const otherAlert = page.getByRole('option', { selected: false });
+  const expected = await otherAlert.innerText();
+  await otherAlert.click();
+  expect(await matchers.inputValue()).toBe(expected);
+  await click('Cancel');
+
   await choose('Split');
   await page.getByRole('button', { name: /Alerts to move/ }).click();
   await page.getByRole('option', { name: 'Slow invoices' }).click();
@@ -92,6 +106,7 @@ test('a silence does what its form and its preview say', async () => {
   await fill('End', '2099-01-06T14:00');
   await pickWeekly(page, ['Sat', 'Sun'], '22:00', '04:00');
   await pickTimeZone(page, 'Europe/Berlin');
+  allowPageErrors(page, failedRequest(400));
   await dialog.getByRole('button', { name: 'Create silence' }).click();
   await see('would have no effect');
   await page.screenshot({ path: join(getScreenshotDir(), 'create-silence.png'), animations: 'disabled' });
