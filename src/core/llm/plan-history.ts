@@ -167,7 +167,10 @@ function describeRun(proposal: Proposal, history: PlanHistory, sendLogs: boolean
   const verification = history.verifications?.[id];
   const remediation = history.remediations.find((item) => item.proposal === id);
   // The baseline is measured before the plan runs, and is no verdict.
-  const verdict = verification?.checks ? explain(verdicts[verification.verdict], sendLogs && verification.message) : [];
+  // A verdict lists its problems in order of importance, so its start is what matters.
+  const verdict = verification?.checks
+    ? explain(verdicts[verification.verdict], sendLogs && truncateText(verification.message, maxPartLength))
+    : [];
   return [
     steps,
     verdict,

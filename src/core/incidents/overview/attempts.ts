@@ -13,7 +13,7 @@ import {
 import { findRunner, isReadPlan, isRestartPlan } from '../../../contracts/remediation/step.ts';
 import { getRollbackId, hasFixFailed } from '../../../contracts/remediation/verification.ts';
 import { shortenAround } from '../../../text/excerpt.ts';
-import { capitalize, toSentence } from '../../../text/text.ts';
+import { capitalize, toSentence, truncateText } from '../../../text/text.ts';
 import { formatUtcMinute } from '../../../views/common/time.ts';
 import { describeRunners } from '../../../views/decision/runners.ts';
 import { describeStopRequest } from '../../../views/incidents/control.ts';
@@ -149,6 +149,9 @@ type Sentences = (string | false | undefined)[];
 /** Returns a record's own message as a sentence. It can quote logs and command output. */
 const quote = ({ facts }: Attempt, message: string | undefined): string | undefined =>
   facts.canQuote && message ? toSentence(shortenAround(message, maxDetailLength)) : undefined;
+
+/** A verdict lists its problems in order of importance, so its start is what matters. */
+const shortenVerdict = (message: string): string => truncateText(message, maxDetailLength);
 
 const formatResult = (verdict: keyof typeof verdictLabels): string => `Result: ${verdictLabels[verdict].name}.`;
 
@@ -288,7 +291,9 @@ function quoteVerdict(attempt: Attempt): string | undefined {
       other.attempt > proposal.attempt &&
       facts.verifications.has(other.id),
   );
-  return verification && hasFixFailed(verification) && !isSuperseded ? quote(attempt, verification.message) : undefined;
+  return verification && hasFixFailed(verification) && !isSuperseded
+    ? quote(attempt, shortenVerdict(verification.message))
+    : undefined;
 }
 
 /** Says what was measured of a fix before its rollback. */
@@ -305,7 +310,7 @@ function describeRollback({ facts, proposal, remediation }: Attempt): string | u
   const rollback = verifications.get(fix === proposal.id ? getRollbackId(fix) : proposal.id);
   if (rollback === undefined || (rollback.verdict === 'pending' && remediation?.status === 'verifying'))
     return undefined;
-  const message = shortenAround(rollback.message, maxDetailLength);
+  const message = shortenVerdict(rollback.message);
   return describeRollbackResult({ ...rollback, message }, verifications.get(fix), canQuote);
 }
 
