@@ -10,6 +10,15 @@ import type { RunbookProblem } from '../../src/contracts/runbooks/definition.ts'
 /** The colors are defined for `.mg-code-editor` in console.css. */
 const color = (name: string) => `var(--editor-${name})`;
 
+/** Types over a selection. Chrome would keep the color of the replaced text with an inline style, which the CSP forbids. */
+const typeOverSelection = EditorView.domEventHandlers({
+  beforeinput({ inputType, data }, view) {
+    if (inputType !== 'insertText' || data === null || view.state.selection.main.empty) return false;
+    view.dispatch(view.state.replaceSelection(data), { userEvent: 'input.type', scrollIntoView: true });
+    return true;
+  },
+});
+
 const baseExtensions = [
   lineNumbers(),
   lintGutter(),
@@ -17,6 +26,7 @@ const baseExtensions = [
   highlightSpecialChars(),
   bracketMatching(),
   keymap.of([...defaultKeymap, ...historyKeymap]),
+  typeOverSelection,
   EditorView.lineWrapping,
   syntaxHighlighting(
     HighlightStyle.define([
