@@ -10,7 +10,7 @@ import { formatCount } from '../../text/text.ts';
 import { getStatusName, incidentLabels } from '../../views/incidents/lifecycle.ts';
 import { describeReasons } from '../../views/incidents/status-reason.ts';
 import { markDirty, markGuessedAlerts, maxAlertsPerTransaction, takeAlertBatch } from '../alerts/incoming.ts';
-import { carryRejections, loadRejectedFixes } from '../learning/rejections.ts';
+import { carryRejections, loadRejectedFixes, toSpentFixes } from '../learning/rejections.ts';
 import { findRepeat } from '../learning/spent-fixes.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { buildLogWrites, commit } from '../platform/store/commit.ts';
@@ -183,7 +183,7 @@ async function awaitsRejectedFix(store: Store, { source, target }: IncidentPair)
   const { tenant, id } = target.value;
   const rejected = (await loadRejectedFixes(store, source.value))
     .filter(({ rejection }) => rejection.incident !== id)
-    .flatMap(({ plans }) => plans.map((plan) => ({ plan, result: 'rejected' as const })));
+    .flatMap(toSpentFixes);
   if (rejected.length === 0) return false;
   const remediations = (await loadRemediations(store, target.value)).map(({ value }) => value);
   if (remediations.some(isExecuting)) return false;

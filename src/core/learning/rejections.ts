@@ -11,6 +11,7 @@ import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';
 import { listItems } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
+import type { SpentFix } from './spent-fixes.ts';
 
 /** A rejection with its plan, and the plans that it was edited from. The approver did not want those either. */
 export interface RejectedFix {
@@ -46,6 +47,10 @@ export const loadRejections = async (
   incident: Incident,
   decisions?: readonly Decision[],
 ): Promise<Rejection[]> => (await loadRejectedFixes(store, incident, decisions)).map(({ rejection }) => rejection);
+
+/** Lists the plans that a rejection keeps from being proposed again. */
+export const toSpentFixes = ({ rejection, plans }: RejectedFix): SpentFix[] =>
+  plans.map((plan) => ({ plan, result: 'rejected', rejectedAt: rejection.at }));
 
 /** Returns the `rejectionsFrom` of an incident that takes over alerts from `source`. */
 export async function carryRejections(

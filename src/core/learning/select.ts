@@ -15,7 +15,7 @@ import type { Ports } from '../platform/ports/ports.ts';
 import { hashFix, toProblem } from './fixes.ts';
 import { type History, loadHistory, type Selection } from './history.ts';
 import { rankPlans, type UnrankedPlan } from './rank.ts';
-import { loadRejectedFixes } from './rejections.ts';
+import { loadRejectedFixes, toSpentFixes } from './rejections.ts';
 import { findInputObstacle, findReadObstacle, findRepeat, listSpentFixes } from './spent-fixes.ts';
 
 type SelectionPorts = Pick<Ports, 'store' | 'settings'>;
@@ -32,9 +32,7 @@ export async function selectBestPlan(ports: SelectionPorts, options: SelectOptio
   const earlier = isFromRules && !options.isFollowUp ? [] : await listSpentFixes(ports.store, incident);
   // Unless this investigation follows the refusal at once, a user may have removed its reason.
   const tried = earlier.filter(({ result }) => options.isFollowUp || result !== 'refused');
-  const rejected = (await loadRejectedFixes(ports.store, incident)).flatMap(({ plans }) =>
-    plans.map((plan) => ({ plan, result: 'rejected' as const })),
-  );
+  const rejected = (await loadRejectedFixes(ports.store, incident)).flatMap(toSpentFixes);
   const spent = [...tried, ...rejected];
   const sendLogs = await maySendLogs(ports.settings, incident.tenant);
   const findObstacle = (plan: Plan) =>

@@ -1,5 +1,5 @@
 import { listChangedValues } from '../../contracts/aws/changes.ts';
-import { compareByTime } from '../../contracts/common/time.ts';
+import { compareByTime, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasFailed } from '../../contracts/learning/episode.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
@@ -24,6 +24,7 @@ export interface SpentFix {
   result: 'kept' | 'useless' | 'failed' | 'rejected' | 'refused' | 'read';
   /** The webhook that could not be called, if that is why the plan was refused. */
   failedWebhook?: string | undefined;
+  rejectedAt?: Instant;
 }
 
 /** Returns why a proposal's dry run failed, if it did. */
@@ -74,7 +75,8 @@ export function findRepeat(plan: Plan, spent: readonly SpentFix[]): string | und
   // A second diagnosis can know the author and exact time of the same change, so its parameters differ.
   const written = listAwsValues(plan, 'after');
   const same = spent.find(
-    ({ plan: earlier }) =>
+    ({ plan: earlier, rejectedAt }) =>
+      !reversesLaterChange(plan, rejectedAt) &&
       toTargetKey(earlier.target) === toTargetKey(plan.target) &&
       (hashFix(earlier) === hashFix(plan) ||
         isJsonEqual(earlier.action, plan.action) ||
@@ -82,6 +84,10 @@ export function findRepeat(plan: Plan, spent: readonly SpentFix[]): string | und
   );
   return same && `"${same.plan.title}" ${outcomes[same.result]}`;
 }
+
+/** An approver cannot have rejected the revert of a change that was made afterward, even if it restores the same values. */
+const reversesLaterChange = ({ reverses }: Plan, rejectedAt: Instant | undefined): boolean =>
+  rejectedAt !== undefined && reverses?.at !== undefined && secondsBetween(rejectedAt, reverses.at) > 0;
 
 /**
  * Returns a clause if a plan asks for values although an unreachable webhook refuses changes to its target, whatever
