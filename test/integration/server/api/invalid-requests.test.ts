@@ -60,7 +60,7 @@ const invalidRequests: Readonly<
       ? undefined
       : {
           request: withAuth(route),
-          path: `${pathWithUnknownIds(route)}?limit=many&days=many&cause=*&dataset=*&id=${'a'.repeat(201)}`,
+          path: `${pathWithUnknownIds(route)}?limit=many&days=many&cause=*&dataset=*&cursor=${'*'.repeat(4097)}&id=${'a'.repeat(201)}`,
           codes: ['InvalidInput'],
         },
   'invalid Idempotency-Key': (route) =>
