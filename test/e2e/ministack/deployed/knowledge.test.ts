@@ -1,6 +1,8 @@
+import { readFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import { beforeAll, expect, inject, test } from 'vitest';
 import type { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
+import type { KnowledgeFileList } from '../../../../src/contracts/api/knowledge.ts';
 import type { Conversation } from '../../../../src/contracts/api/llm.ts';
 import type { SearchResult } from '../../../../src/contracts/knowledge/search.ts';
 import type { LlmCall } from '../../../../src/contracts/llm/call.ts';
@@ -8,6 +10,7 @@ import type { QuestionList } from '../../../../src/contracts/llm/question.ts';
 import { pollUntil } from '../../../../tools/k8s/poll.ts';
 import { faults } from '../../../support/cluster/faults.ts';
 import { buildAlertPayload, deployWithFault } from '../../../support/cluster/helpers.ts';
+import { repoPath } from '../../../support/process/run-cli.ts';
 import { readIamResults } from '../iam-results.ts';
 import { createDeploymentClient } from './client.ts';
 import { expectDocumentedTransitions, expectReplayableEvidence, expectValidAuditLog } from './incident-records.ts';
@@ -121,4 +124,24 @@ test('a compressed upload is searchable until it is removed', async () => {
     status: 202,
   });
   await waitFor('its removal', async () => (await search('zookeeper quorum')).status === 'no_match');
+});
+
+test('reads Word, PDF and tickets, keeps the newest ticket, and removes a whole upload', async () => {
+  const { add } = createKnowledgeClient(deployment, token);
+  const findText = async (text: string, path: string) =>
+    (await search(text)).items.find(({ document }) => document.path === path)?.text;
+  for (const name of ['pandoc.docx', 'chromium.pdf']) {
+    await add(name, readFileSync(repoPath(`test/fixtures/documents/${name}`)));
+    await waitFor(`the text of ${name}`, () => findText('Drain the node', name));
+  }
+
+  const exportTicket = (updated: string, advice: string) =>
+    Buffer.from(`Issue key,Summary,Updated,Description\nOPS-7,Mailer pool is full,${updated},${advice}\n`);
+  await add('new.csv', exportTicket('2026-03-02 10:00', 'Do not restart the mailer pool'));
+  await add('old.csv', exportTicket('2026-03-01 10:00', 'Recycle the mailer pool'));
+  expect(await waitFor('the ticket', () => findText('mailer pool', 'new.csv'))).toContain('Do not restart');
+  await post('/knowledge/files/remove', { path: 'old.csv' });
+  const listPaths = async () => (await get<KnowledgeFileList>('/knowledge/files')).items.map(({ path }) => path);
+  await waitFor('the removal', async () => !(await listPaths()).includes('old.csv'));
+  expect(await findText('mailer pool', 'new.csv')).toContain('Do not restart');
 });
