@@ -59,7 +59,7 @@ export function describeObservations(
     const top = items.filter((item) => item !== headline).slice(0, screenSize);
     const isMissing = error && error !== headline && added.includes(error) && !top.includes(error);
     const selected = isMissing ? [...top.slice(0, screenSize - 1), error] : top;
-    return { seen: toLines(selected, screen), decisive: selectDecisive(selected, error, screen) };
+    return { seen: toLines(selected, screen), decisive: selectDecisive(selected, error, screen, quotesLog(screen, observations)) };
   }
   if (finding && saysWhy(finding)) {
     const { reason: reasons = [], lead: leads = [] } = Object.groupBy(added, getRelevance);
@@ -89,6 +89,14 @@ const isFromCaller = ({ resource, example }: ObservationOf<'log'>, subject: Reso
   resource.name !== subject.name &&
   example.includes(subject.name);
 
+/** Whether a screen quotes the application's log. A model's quotation does not name its source, so its words are compared. */
+function quotesLog({ shown, subject }: Screen, observations: readonly Observation[]): boolean {
+  const logs = observations.filter(({ type, resource }) => type === 'log' && resource.name === subject?.name);
+  return shown.some(
+    (line) => line.ref?.type === 'log' || ('quotation' in line && logs.some((item) => isStatedIn(line.message, item))),
+  );
+}
+
 /**
  * Selects what an approver must see: what the application itself logs, unless the screen quotes that already, and the best
  * other observation that could be a reason. A platform's report of a failed check says neither.
@@ -96,12 +104,12 @@ const isFromCaller = ({ resource, example }: ObservationOf<'log'>, subject: Reso
 function selectDecisive(
   items: readonly Observation[],
   error: Observation | undefined,
-  { shown, subject }: Screen,
+  { subject }: Screen,
+  isQuoted: boolean,
 ): Exhibit[] {
   const logs = items.filter(
     (item) => item.type === 'log' && getRelevance(item) !== 'context' && !isFromCaller(item, subject),
   );
-  const isQuoted = shown.some(({ ref }) => ref?.type === 'log');
   const log = isQuoted ? undefined : (logs.find((item) => item === error) ?? logs[0]);
   const reason = items.find((item) => item !== log && getRelevance(item) === 'reason');
   return items
