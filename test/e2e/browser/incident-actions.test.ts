@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import type { IncidentDetails } from '../../../src/contracts/api/incidents.ts';
 import { signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
 import { pickTimeZone, pickWeekly } from '../../support/browser/times.ts';
 import { runCli } from '../../support/process/server-process.ts';
@@ -51,18 +52,6 @@ test('creates, merges, splits, corrects and closes an incident', async () => {
   await page.getByRole('option', { name: /shop\/cart/ }).click();
   await submit('Merge', {});
   await page.getByRole('heading', { name: /^cart: /, level: 1 }).waitFor();
-
-  // Choosing another alert replaces matchers that were edited.
-  await choose('Silence alert');
-  const matchers = page.getByLabel('Matchers', { exact: true });
-  await matchers.fill('namespace=pay');
-  await page.getByRole('dialog').getByRole('button', { name: /^Alert/ }).click();
-  const otherAlert = page.getByRole('option', { selected: false });
-  const expected = await otherAlert.innerText();
-  await otherAlert.click();
-  expect(await matchers.inputValue()).toBe(expected);
-  await click('Cancel');
-
   await choose('Split');
   await page.getByRole('button', { name: /Alerts to move/ }).click();
   await page.getByRole('option', { name: 'Slow invoices' }).click();
@@ -84,7 +73,7 @@ test('a silence does what its form and its preview say', async () => {
   const server = await startDemoServer();
   const { page } = await browser.open();
   await signInToConsole(page, server);
-  await server.waitForApprovalRequest();
+  const { incident } = await server.waitForApprovalRequest();
   await page.getByRole('link', { name: 'Silences' }).click();
   await page.getByRole('button', { name: 'Create silence' }).click();
   const dialog = page.getByRole('dialog');
@@ -125,6 +114,20 @@ test('a silence does what its form and its preview say', async () => {
   });
   await page.getByRole('button', { name: 'Expire' }).click();
   await see('No silences');
+
+  // Choosing another alert replaces matchers that were edited. The demo's alerts have one title, so one is renamed.
+  await page.route(`**/api/v1/incidents/${incident}`, async (route) => {
+    const json = (await (await route.fetch()).json()) as IncidentDetails;
+    for (const { alert } of json.alerts.slice(1)) alert.title = 'CartSlow';
+    await route.fulfill({ json });
+  });
+  await page.goto(`${server.address}/incidents/${incident}`);
+  await page.getByRole('button', { name: 'Actions' }).click();
+  await page.getByRole('menuitem', { name: 'Silence alert' }).click();
+  await fill('Matchers', 'namespace=pay');
+  await dialog.getByRole('button', { name: /^Alert/ }).click();
+  await page.getByRole('option', { name: 'CartSlow' }).click();
+  expect(await dialog.getByLabel('Matchers', { exact: true }).inputValue()).toContain('CartSlow');
 });
 
 test('keeps a plan that is being verified, and then undoes it', async () => {

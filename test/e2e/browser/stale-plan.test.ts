@@ -31,6 +31,7 @@ test('rejects a decision on a stale plan and shows the new plan', async () => {
   await dialog.getByRole('button', { name: 'Approve' }).click();
   expect((await decisionResponse).status()).toBe(412);
   await dialog.getByText('The plan has changed').waitFor();
+  await dialog.getByRole('button', { name: 'Review the new plan' }).waitFor();
   expect(await dialog.getByRole('button', { name: 'Approve' }).isDisabled()).toBe(true);
   await dialog.getByRole('button', { name: 'Cancel' }).click();
   await page.getByText('This is a new plan').waitFor();
