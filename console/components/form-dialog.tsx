@@ -87,7 +87,9 @@ export function FormDialog(props: DialogProps & DialogForm & { reload?: LoadForm
                 <Control
                   field={field}
                   value={form.typed[field.name] ?? ''}
-                  onChange={(value) => form.edit({ [field.name]: value, ...(field.fills && { [field.fills]: undefined }) })}
+                  onChange={(value) =>
+                    form.edit({ [field.name]: value, ...(field.fills && { [field.fills]: undefined }) })
+                  }
                 />
                 {field.below}
               </FormField>

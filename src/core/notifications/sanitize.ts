@@ -13,8 +13,7 @@ export const maxLongLength = 2000;
 const redactLine = (text: string): string => redactText(sanitizeLine(text));
 
 /** Like `sanitize`, for a warning or a line of an overview, which can have several sentences. */
-export const sanitizeLong = (text: string): string =>
-  defang(withholdData(shortenAround(redactLine(text), maxLongLength)));
+const sanitizeLong = (text: string): string => defang(withholdData(shortenAround(redactLine(text), maxLongLength)));
 
 /** Flattens, redacts and shortens text, withholds the data in it, and defangs URLs so that clients do not link them. */
 export const sanitize = (text: string): string => shortenAround(sanitizeLong(text), maxShortLength);

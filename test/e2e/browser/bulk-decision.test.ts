@@ -60,7 +60,9 @@ test('one user approves all plans in single-approver mode, and a changed plan is
   await page.getByText('Skipped: Outdated plan (the plan has changed since you reviewed it)').waitFor();
   expect(view.writeRequests.filter(({ path }) => path.endsWith('/decisions'))).toHaveLength(2);
   const { decisions } = await server.get<{ decisions: unknown[] }>(`/api/v1/incidents/${approvalRequest.incident}`);
-  expect(decisions).toEqual([expect.objectContaining({ verdict: 'approved', planHash: approvalRequest.planHash, reason: 'Reviewed together' })]);
+  expect(decisions).toEqual([
+    expect.objectContaining({ verdict: 'approved', planHash: approvalRequest.planHash, reason: 'Reviewed together' }),
+  ]);
 });
 
 test('a long list of requests loads the header of each only when the user scrolls to it', async () => {

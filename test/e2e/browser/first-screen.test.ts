@@ -91,7 +91,8 @@ test('long texts and a long diff are cut so that Approve stays on the first scre
     const details = (await (await route.fetch()).json()) as IncidentDetails;
     details.overview.title = long.slice(0, 80);
     details.overview.evidence = [{ type: 'log', caption: 'From the log', lines: [long] }];
-    for (const { plan } of details.proposals) Object.assign(plan, { title: long, diff: lines.join('\n'), diffParts: [{ step: 0, lines }] });
+    for (const { plan } of details.proposals)
+      Object.assign(plan, { title: long, diff: lines.join('\n'), diffParts: [{ step: 0, lines }] });
     await route.fulfill({ json: details });
   });
   await page.goto(urls.incident);

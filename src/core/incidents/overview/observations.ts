@@ -59,7 +59,10 @@ export function describeObservations(
     const top = items.filter((item) => item !== headline).slice(0, screenSize);
     const isMissing = error && error !== headline && added.includes(error) && !top.includes(error);
     const selected = isMissing ? [...top.slice(0, screenSize - 1), error] : top;
-    return { seen: toLines(selected, screen), decisive: selectDecisive(selected, error, screen, quotesLog(screen, observations)) };
+    return {
+      seen: toLines(selected, screen),
+      decisive: selectDecisive(selected, error, screen, quotesLog(screen, observations)),
+    };
   }
   if (finding && saysWhy(finding)) {
     const { reason: reasons = [], lead: leads = [] } = Object.groupBy(added, getRelevance);
