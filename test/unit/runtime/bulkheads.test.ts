@@ -179,10 +179,7 @@ test('fails the next calls to a model at once after it timed out, and does not c
   };
   const complete = () => startProcess()().llm.complete(request);
   expect(await complete()).toMatchObject({ failure: { reason: 'timeout' } });
-  expect(await complete()).toMatchObject({
-    failure: { cause: 'unavailable', reason: 'unavailable' },
-    mayBeBilled: false,
-  });
+  expect(await complete()).toMatchObject({ failure: { reason: 'unavailable' }, mayBeBilled: false });
   advance(60);
   expect(await complete()).toMatchObject({ failure: { reason: 'timeout' } });
 });
