@@ -139,9 +139,9 @@ test('reads Word, PDF and tickets, keeps the newest ticket, and removes a whole 
     Buffer.from(`Issue key,Summary,Updated,Description\nOPS-7,Mailer pool is full,${updated},${advice}\n`);
   await add('new.csv', exportTicket('2026-03-02 10:00', 'Do not restart the mailer pool'));
   await add('old.csv', exportTicket('2026-03-01 10:00', 'Recycle the mailer pool'));
-  expect(await waitFor('the ticket', () => findText('mailer pool', 'new.csv'))).toContain('Do not restart');
+  expect(await waitFor('the ticket', () => findText('mailer pool', 'new.csv#OPS-7'))).toContain('Do not restart');
   await post('/knowledge/files/remove', { path: 'old.csv' });
   const listPaths = async () => (await get<KnowledgeFileList>('/knowledge/files')).items.map(({ path }) => path);
   await waitFor('the removal', async () => !(await listPaths()).includes('old.csv'));
-  expect(await findText('mailer pool', 'new.csv')).toContain('Do not restart');
+  expect(await findText('mailer pool', 'new.csv#OPS-7')).toContain('Do not restart');
 });
