@@ -21,7 +21,7 @@ import { type AwsCause, canExhaust, defineAwsCause, editsSetting, saturationPerc
 import { countTargets } from './load-balancers.ts';
 import { restoreSize, sizeForCpu } from './sizing.ts';
 import { findStatedReason } from './stated-reasons.ts';
-import { describeGracePeriod, findLastStop, findLastWords, findStartupProgress } from './stopped-tasks.ts';
+import { describeGracePeriod, findLastLogLine, findLastStop, findStartupProgress } from './stopped-tasks.ts';
 
 type Service = AwsView<AwsStateOf<'service'>>;
 
@@ -77,11 +77,11 @@ function findCheckResult(view: Service, stop: AwsEvent | undefined): AwsEvent | 
   return findRecent(view, 'events', schedulerEvent).find(({ message }) => reportsFailedCheck(message));
 }
 
-/** Quotes the last words of the task that failed last. Without an error, a task that failed its checks may have needed more time. */
+/** Quotes the last log line of the task that failed last. Without an error, a task that failed its checks may have needed more time. */
 function describeLastStop(view: Service): { evidence: string[]; advice?: string } | undefined {
   const stop = findLastStop(view);
   if (stop === undefined) return undefined;
-  const { line, isError } = findLastWords(view) ?? {};
+  const { line, isError } = findLastLogLine(view) ?? {};
   // The lines that the search for errors has found are observations already.
   const quote = line && !view.logs.some(({ message }) => message === line.message) ? [formatEvent(line)] : [];
   if (isError || !stop.isEarlyCheckFailure) return { evidence: quote };

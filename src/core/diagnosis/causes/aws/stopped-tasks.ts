@@ -45,7 +45,7 @@ const listLastEntries = ({ lastLines = [] }: Service) =>
     .flatMap((event) => parseLogEntries(event.message, event.at).map((entry) => ({ ...entry, at: event.at, event })));
 
 /** Finds the last error of the task or, without one, its last line that is not about its shutdown. */
-export function findLastWords(view: Service): { line: AwsEvent; isError: boolean } | undefined {
+export function findLastLogLine(view: Service): { line: AwsEvent; isError: boolean } | undefined {
   const entries = listLastEntries(view).filter((entry) => !isMonitoring(entry) && !shutdown.test(entry.line));
   const error = entries.findLast((entry) => entry.level === 'error' || isFatal(entry));
   const last = error ?? entries.at(-1);
@@ -54,7 +54,7 @@ export function findLastWords(view: Service): { line: AwsEvent; isError: boolean
 
 /** Finds the line that shows that a task without errors was still advancing when it was stopped. */
 export function findStartupProgress(view: Service, stop: Stop): AwsEvent | undefined {
-  if (findLastWords(view)?.isError) return undefined;
+  if (findLastLogLine(view)?.isError) return undefined;
   const entries = listLastEntries(view);
   const step = findLastStep(entries, addSeconds(stop.at, -stopTimeoutSeconds));
   return entries.find((entry) => entry === step)?.event;
