@@ -7,6 +7,7 @@ import type { TableProps } from '@cloudscape-design/components/table';
 import Table from '@cloudscape-design/components/table';
 import type { ReactNode } from 'react';
 import { type FileResult, isJobFinished, type KnowledgeJob } from '../../src/contracts/knowledge/ingestion.ts';
+import { describeCodePage } from '../../src/views/knowledge/files.ts';
 import { EmptyState } from '../components/section.tsx';
 import { InlineText, Paragraph } from '../components/untrusted-text.tsx';
 import { formatTimestamp, pluralize } from '../view-models/format.ts';
@@ -37,7 +38,7 @@ const columns: TableProps.ColumnDefinition<FileResult>[] = [
   { header: 'Details', minWidth: 240, cell: (file) => <Paragraph text={describeFile(file)} format="message" /> },
 ];
 
-function describeFile({ documents, duplicateOf, errors, errorCount }: FileResult): string {
+function describeFile({ documents, duplicateOf, codePage, errors, errorCount }: FileResult): string {
   const counts = Object.entries(documents)
     .filter(([, count]) => count > 0)
     .map(([outcome, count]) =>
@@ -46,6 +47,7 @@ function describeFile({ documents, duplicateOf, errors, errorCount }: FileResult
   return [
     counts.join(', '),
     duplicateOf && `Same content as ${duplicateOf}`,
+    codePage && describeCodePage(codePage),
     ...errors,
     errorCount > errors.length && pluralize(errorCount - errors.length, 'more error'),
   ]

@@ -1,10 +1,11 @@
 import type { FileResult } from '../../contracts/knowledge/ingestion.ts';
 import type { SearchResult } from '../../contracts/knowledge/search.ts';
+import { describeCodePage } from '../../views/knowledge/files.ts';
 import { colorize, getTerminalWidth, printLine, printStderr, wrap } from './terminal.ts';
 
 /** Prints one line per file, its errors and a total. */
 export function printFileResults(results: readonly FileResult[]): void {
-  for (const { path, status, documents, duplicateOf, errors, errorCount } of results) {
+  for (const { path, status, documents, duplicateOf, codePage, errors, errorCount } of results) {
     const counts = Object.entries(documents).filter(([, count]) => count > 0);
     const details = [
       ...(counts.reduce((sum, [, count]) => sum + count, 0) > 1
@@ -16,7 +17,8 @@ export function printFileResults(results: readonly FileResult[]): void {
       `${colorize(errorCount > 0 ? 'red' : 'green', status.padEnd(9))}  ${path}${details.length > 0 ? ` (${details.join(', ')})` : ''}`,
     );
     const omitted = errorCount > errors.length ? [`and ${errorCount - errors.length} more`] : [];
-    for (const error of [...errors, ...omitted]) printLine(`${' '.repeat(13)}${error}`);
+    const reading = codePage ? [describeCodePage(codePage)] : [];
+    for (const line of [...reading, ...errors, ...omitted]) printLine(`${' '.repeat(13)}${line}`);
   }
   const totals = [...Map.groupBy(results, ({ status }) => status)].map(
     ([status, files]) => `${files.length} ${status === 'error' ? 'failed' : status}`,

@@ -52,6 +52,8 @@ export const FileResult = z.strictObject({
   documents: z.record(DocumentOutcome, Count),
   /** The path of a document with the same content. */
   duplicateOf: z.string().optional(),
+  /** Set if the file is not Unicode: the encoding in which it was read, and the first words that depend on it. */
+  codePage: z.strictObject({ encoding: z.string(), words: z.array(z.string()) }).optional(),
   /** The first few of `errorCount` errors. */
   errors: z.array(z.string()),
   errorCount: Count,

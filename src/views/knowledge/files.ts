@@ -1,4 +1,5 @@
 import type { KnowledgeFile, ReadingDefect } from '../../contracts/knowledge/file.ts';
+import type { FileResult } from '../../contracts/knowledge/ingestion.ts';
 
 const defects: Record<ReadingDefect, string> = {
   garbled: 'Its text looks garbled.',
@@ -17,3 +18,7 @@ export function describeMisreadFiles(files: readonly KnowledgeFile[]): string | 
   const [subject, pronoun] = length === 1 ? ['1 file', 'it'] : [`${length} files`, 'them'];
   return `An earlier version of Mendgate may have misread ${subject}. Mendgate does not keep originals, so add ${pronoun} again under the same name, or remove ${pronoun}.`;
 }
+
+/** Says how a file that is not Unicode was read. */
+export const describeCodePage = ({ encoding, words }: NonNullable<FileResult['codePage']>): string =>
+  `Read as ${encoding}: ${words.join(', ')}. If a letter is wrong, save the file as UTF-8 and add it again.`;

@@ -54,21 +54,31 @@ export async function readAll<T extends { length: number }>(stream: AsyncIterabl
 /** Decodes the start of a file, for format detection. */
 export const decodeHead = (head: Buffer): string => decodeLeniently(head);
 
+interface DecodeOptions {
+  /** Accepts a few invalid bytes, which logs often have. */
+  allowsDamage?: boolean;
+  /** Is told the encoding of each block that is not Unicode. */
+  onCodePage?: ((encoding: string) => void) | undefined;
+}
+
 /**
  * Decodes a file that may be too large to hold in memory, in blocks of whole lines. The first block can be ASCII, so
  * each one is decoded by itself, unless the file starts in UTF-16.
  *
- * @param allowsDamage - Accepts a few invalid bytes, which logs often have.
  * @throws EncodingError if a block is not text, or its encoding is uncertain.
  */
-export async function* decodeStream(head: Buffer, bytes: Bytes, allowsDamage = false): AsyncGenerator<string> {
+export async function* decodeStream(head: Buffer, bytes: Bytes, options: DecodeOptions = {}): AsyncGenerator<string> {
   const encoding = detectEncoding(head);
   if (encoding?.startsWith('utf-16')) {
     const decoder = new TextDecoder(encoding);
     for await (const piece of bytes) yield decoder.decode(piece, { stream: true });
     return;
   }
-  const decode = (block: Buffer) => decodeText(block, allowsDamage ? detectEncoding(block) : undefined);
+  function decode(block: Buffer): string {
+    const detected = detectEncoding(block);
+    if (detected !== undefined && !detected.startsWith('utf-')) options.onCodePage?.(detected);
+    return decodeText(block, options.allowsDamage ? detected : undefined);
+  }
   let pieces: Uint8Array[] = [];
   let size = 0;
   try {

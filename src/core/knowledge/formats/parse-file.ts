@@ -25,6 +25,8 @@ export interface SourceFile {
   path: string;
   format?: FileFormat | undefined;
   keyColumn?: string | undefined;
+  /** Is told the encoding of text that is not Unicode, before the documents with that text are yielded. */
+  onCodePage?: (encoding: string) => void;
 }
 
 /** An upload or a file in it. */
@@ -81,9 +83,9 @@ async function* parseUnpacked(file: ContentFile, head: Buffer, bytes: Bytes): Re
 }
 
 async function* parseText(file: ContentFile, head: Buffer, bytes: Bytes): Results {
-  const { path, format: requested, keyColumn, readLinked } = file;
+  const { path, format: requested, keyColumn, readLinked, onCodePage } = file;
   const format = requested ?? detectFormat(path, decodeHead(head));
-  const text = decodeStream(head, bytes, format === 'log');
+  const text = decodeStream(head, bytes, { allowsDamage: format === 'log', onCodePage });
   if (format === 'log') yield* parseLog(path, text);
   else if (format === 'csv') yield* parseTickets(path, text, keyColumn);
   else if (format !== 'slack') {

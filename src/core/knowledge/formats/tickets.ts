@@ -16,6 +16,11 @@ const maxHeaderBytes = 256 * 1024;
 const ignoredColumns =
   /^(sys |project |watchers|votes|rank|attachment|last viewed|status category|work ratio)|^(issue|assignee|reporter|creator|parent) id$/;
 
+const jiraMarkupColumns = /^(description|comment|environment|custom field)/;
+/** Jira strikes out `-text-` and `{-}text{-}`, except in code. An option such as `-n` is not taken for a mark. */
+const jiraCodeOrStruck =
+  /(\{(code|noformat)\b[\s\S]*?(?:\{\2\}|$)|\{\{[^\n]{0,1000}?\}\})|\{-\}[^\n]{1,1000}?\{-\}|(?<![^\s(*_])-(?![\s\d-]|[a-z] )(?:[^\n-]|\b-\b){1,1000}(?<!\s)-(?![^\s.,;:!?)*_])/g;
+
 interface Row {
   /** Missing if the quoting is invalid. */
   cells?: string[];
@@ -109,7 +114,8 @@ function buildTicket({ path, tracker, dateOrder, versions }: Export, id: string,
     .flatMap(([name, values]) =>
       values.map((value) => {
         // Jira comments have the form "date;account ID;text".
-        const text = name === 'comment' ? value.replace(/^\d[^;\n]{5,30};[^;\s]{1,128};/, '') : value;
+        const own = name === 'comment' ? value.replace(/^\d[^;\n]{5,30};[^;\s]{1,128};/, '') : value;
+        const text = tracker === 'jira' && jiraMarkupColumns.test(name) ? own.replace(jiraCodeOrStruck, '$1') : own;
         return `${name}: ${redactJson({ [name]: text })[name]}`;
       }),
     );

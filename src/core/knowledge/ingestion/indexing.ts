@@ -202,13 +202,23 @@ async function writeDocuments({ store, knowledge }: IndexingPorts, tenant: strin
   await upsertChunks(knowledge, tenant, chunks);
   const stale = updates.flatMap(({ record }) => record.staleChunkIds ?? []);
   if (stale.length > 0) await knowledge.remove(tenant, stale);
-  await writeOrThrow(
-    store,
-    updates.map(({ document, previous, record }) => {
-      const written = { key: keys.document(tenant, document.id), rev: (previous?.rev ?? 0) + 1, value: record };
-      return updateItem(schemas.document, written, { ...record, staleChunkIds: undefined });
-    }),
-  );
+  const completions = updates.map(({ document, previous, record }) => {
+    const written = { key: keys.document(tenant, document.id), rev: (previous?.rev ?? 0) + 1, value: record };
+    return updateItem(schemas.document, written, { ...record, staleChunkIds: undefined });
+  });
+  await writeOrThrow(store, completions).catch(async (error: unknown) => {
+    await removeOvertakenChunks({ store, knowledge }, tenant, updates);
+    throw error;
+  });
+}
+
+/** Another job may have replaced or removed a document before these chunks arrived, and so has left them in the index. */
+async function removeOvertakenChunks({ store, knowledge }: IndexingPorts, tenant: string, updates: readonly Update[]) {
+  for (const { document, record } of updates) {
+    const current = new Set((await loadDocument(store, tenant, document.id))?.value.chunkIds);
+    const orphans = record.chunkIds.filter((id) => !current.has(id));
+    if (orphans.length > 0) await knowledge.remove(tenant, orphans);
+  }
 }
 
 async function buildHashWrites(store: Store, tenant: string, updates: readonly Update[]): Promise<Write[]> {

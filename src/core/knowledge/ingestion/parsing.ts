@@ -1,6 +1,7 @@
 import { errorCodes, MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import type {
   DocumentRecord,
+  ExportedDocument,
   FileResult,
   KnowledgeJobRecord,
   UploadedFile,
@@ -18,6 +19,8 @@ import type { StagedChange } from './staging.ts';
 import { isFileTicket, isNamedByLine, isSameTicket, listFileTickets } from './ticket-versions.ts';
 
 type ParsingPorts = Pick<Ports, 'store' | 'settings' | 'uploads' | 'parser'>;
+
+const maxCodePageWords = 5;
 
 /**
  * Parses a job's next `count` files and yields the changes to make. Problems with a file are added to `job.files`.
@@ -53,9 +56,11 @@ async function* findChanges(ports: ParsingPorts, job: KnowledgeJobRecord, input:
   const previous = new Map(stored.map(({ value: { document } }) => [document.id, document]));
   let earlierTickets: Map<string | undefined, DocumentRecord[]> | undefined;
   const bytes = readParts(ports.uploads, tenant, input.parts);
-  for await (const item of ports.parser.run(readDocumentsTask, { input, chunking, createdAt }, { tenant, bytes })) {
-    if ('error' in item) recordFileError(result, item.error);
+  for await (const read of ports.parser.run(readDocumentsTask, { input, chunking, createdAt }, { tenant, bytes })) {
+    if ('error' in read) recordFileError(result, read.error);
     else {
+      const { codePage, ...item } = read;
+      if (codePage !== undefined) recordCodePage(result, codePage, item);
       const existing = input.keepExisting ? previous.get(item.document.id) : undefined;
       if (existing && existing.hash !== item.document.hash) {
         const hint = 'Rename the file to keep both, or choose to replace the earlier one.';
@@ -95,6 +100,16 @@ async function* findChanges(ports: ParsingPorts, job: KnowledgeJobRecord, input:
     const isReplaced = earlierTickets !== undefined && !input.keepExisting && isNamedByLine(document);
     if (document.project === input.project && (isSurplus || isReplaced)) yield { remove: document.id };
   }
+}
+
+/** A few letters can fit several code pages, and only the user can tell which is right. So some words are shown. */
+function recordCodePage(result: FileResult, encoding: string, { document, chunks }: ExportedDocument): void {
+  const known = result.codePage?.words ?? [];
+  if (known.length >= maxCodePageWords) return;
+  const text = [document.title, ...chunks.flatMap(({ title, text }) => [title, text])].join(' ');
+  const found = text.match(/[A-Za-z]{0,20}\P{ASCII}[\p{L}\P{ASCII}]{0,20}/gu) ?? [];
+  const words = [...new Set([...known, ...found])].slice(0, maxCodePageWords);
+  if (words.length > 0) result.codePage = { encoding, words };
 }
 
 async function* readParts(uploads: UploadStore, tenant: string, parts: readonly string[]): AsyncGenerator<Uint8Array> {

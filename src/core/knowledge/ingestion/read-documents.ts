@@ -21,7 +21,7 @@ interface ReadRequest {
   chunking: ChunkingOptions;
   createdAt: Instant;
 }
-type ReadResult = (ExportedDocument & { isImport?: true }) | { error: string };
+type ReadResult = (ExportedDocument & { isImport?: true; codePage?: string | undefined }) | { error: string };
 
 /** Turns a file into redacted, chunked documents. A part of it that cannot be read yields an error. */
 export const readDocumentsTask: ParserTask<ReadRequest, ReadResult> = {
@@ -47,8 +47,12 @@ async function* readDocuments(
   const { path, keyColumn, project } = input;
   // Only the parser process needs the libraries of the formats.
   const { parseFile } = await import('../formats/parse-file.ts');
+  let codePage: string | undefined;
+  const onCodePage = (encoding: string) => {
+    codePage = encoding;
+  };
   // Parsers redact their output, and the options were redacted when the job was created.
-  for await (const parsed of parseFile({ path, format, keyColumn }, bytes)) {
+  for await (const parsed of parseFile({ path, format, keyColumn, onCodePage }, bytes)) {
     if (parsed.kind === 'error') {
       yield {
         error: parsed.path === path ? parsed.message : `${parsed.path.replace(`${path}/`, '')}: ${parsed.message}`,
@@ -63,7 +67,8 @@ async function* readDocuments(
         parsed.ticketKey === undefined
           ? deriveDocumentId(getFileKey(input), parsed.path, part)
           : deriveTicketId(project, source, parsed.ticketKey, part);
-      yield buildDocument({ id, ...fields, createdAt, updatedAt: createdAt }, chunks.splice(0, maxChunksPerDocument));
+      const passages = chunks.splice(0, maxChunksPerDocument);
+      yield { ...buildDocument({ id, ...fields, createdAt, updatedAt: createdAt }, passages), codePage };
     }
   }
 }

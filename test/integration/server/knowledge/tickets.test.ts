@@ -18,7 +18,7 @@ async function setUp() {
   const server = await startTestServer();
   const call = async (method: string, path: string, body?: unknown) =>
     (await server.send(method, `/api/v1/knowledge/${path}`, { as: 'ada', body })).body;
-  async function add(path: string, text: string, options = {}) {
+  async function add(path: string, text: string | Uint8Array, options = {}) {
     const parts = [(await call('POST', 'uploads', text)).id];
     const { id } = await call('POST', 'jobs', { files: [{ ...options, path, parts }] });
     return server.until('the job', async () => {
@@ -42,6 +42,7 @@ async function setUp() {
   }
   const indexed = async () => (await server.ports.knowledge.list(tenant, { limit: 100 })).items;
   return {
+    server,
     add,
     addEarlier,
     async remove(path: string) {
@@ -158,4 +159,14 @@ test('files that an earlier version may have misread are named until they are ad
     'OPS-8: Größe',
     'OPS-9: Ошибка',
   ]);
+});
+
+test('the result of an export that is not Unicode shows how its letters were read', async () => {
+  const { add } = await setUp();
+  const text = jira('OPS-1,Outage in Gda\xf1sk,');
+  expect((await add('old.csv', Buffer.from(text, 'latin1')))?.codePage).toEqual({
+    encoding: 'windows-1252',
+    words: ['Gdañsk'],
+  });
+  expect(await add('new.csv', text)).not.toHaveProperty('codePage');
 });

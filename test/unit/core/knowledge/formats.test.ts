@@ -164,3 +164,19 @@ test.for([
   const bytes = readFileSync(new URL(`../../../fixtures/files/${name}`, import.meta.url));
   expect(await parse(name, bytes)).toMatchObject({ documents: [document], errors: [] });
 });
+
+test.for<[string, string?]>([
+  ['Fix: -restart the read-only replica- fail over.', 'Fix:  fail over.'],
+  ['Do {-}not {-}drain it', 'Do drain it'],
+  ['kubectl taint node a -n shop dedicated-'],
+  ['{code}run -force now-{code} and {{-x y-}}'],
+  ['- check the pre- and post-deploy hooks - twice, from -5 to 3- or --dry-run'],
+])('reads %s in a Jira export without what is struck out', async ([text, expected = text]) => {
+  const { texts } = await parse('jira.csv', `Issue key,Description\nOPS-1,"${text}"`);
+  expect(texts[0]).toContain(`description: ${expected}`);
+});
+
+test('reads a Markdown heading that has no-break spaces', async () => {
+  const { documents } = await parse('a.md', '#\u00a0Disk\u00a0full\n\nRotate the logs.');
+  expect(documents).toMatchObject([{ title: 'Disk full' }]);
+});

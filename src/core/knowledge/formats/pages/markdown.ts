@@ -67,7 +67,8 @@ function splitFrontMatter(text: string): { fields: Record<string, string>; body:
 
 /** Converts GitHub Flavored Markdown. Front matter sets the title, type and source; other fields become metadata. */
 export function convertMarkdown(text: string): HtmlPage {
-  const { fields, body } = splitFrontMatter(text.replace(/\r\n?/g, '\n'));
+  // Text that was copied from a web page has no-break spaces, which would hide its headings and lists.
+  const { fields, body } = splitFrontMatter(text.replace(/\r\n?/g, '\n').replaceAll('\u00a0', ' '));
   const marked = new Marked({ breaks: true, renderer, tokenizer: createTokenizer(body) });
   return { html: marked.parse(quotePanels(body), { async: false }), fields };
 }
