@@ -170,3 +170,24 @@ test('the result of an export that is not Unicode shows how its letters were rea
   });
   expect(await add('new.csv', text)).not.toHaveProperty('codePage');
 });
+
+test('a job that a newer export overtakes leaves no outdated passage', async () => {
+  const { server, add, remove } = await setUp();
+  const { store, knowledge } = server.ports;
+  const listRecords = () => Array.fromAsync(scanDocuments(store, tenant));
+  const listPassages = async () => (await knowledge.list(tenant, { limit: 100 })).items.map(({ chunk }) => ({ chunk }));
+  await add('new.csv', jira('OPS-1,Do not restart it,21/Jul/26 1:00 PM'));
+  const [[record], passages] = [await listRecords(), await listPassages()];
+  await remove('new.csv');
+
+  // The other job writes its record and passages between the record and the passages of this one.
+  const { upsert } = knowledge;
+  knowledge.upsert = async (_, late) => {
+    knowledge.upsert = upsert;
+    const [stored] = await listRecords();
+    if (stored && record) await store.write([updateItem(schemas.document, stored, record.value)]);
+    await knowledge.upsert(tenant, [...passages, ...late]);
+  };
+  await add('old.csv', jira('OPS-1,Restart the pool,21/Jul/26 9:00 AM'));
+  expect((await listPassages()).map(({ chunk }) => chunk.document.title)).toEqual(['OPS-1: Do not restart it']);
+});
