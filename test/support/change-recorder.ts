@@ -66,6 +66,7 @@ export function createRecorder(namespaces?: string[]) {
     inventory: { clusters: [{ id: ref.cluster, namespaces }], isMultiTenant: false },
     clusters: { open: async () => client },
     aws: createAws(),
+    evidence: { open: async () => [] },
     ids: { next: () => 'id', secret: () => 'secret' },
     alerts: { send: async () => undefined },
   };

@@ -3,6 +3,7 @@ import { Json } from '../common/json.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { KubeObject } from '../kubernetes/core.ts';
+import { ChangeVerdict } from '../releases/verdict.ts';
 
 const text = z.string();
 
@@ -70,6 +71,8 @@ export const Change = z.looseObject({
   deployed: DeployedCode.optional(),
   /** Whether the workload, or the workloads that use the object, were healthy before. Absent if that is unknown. */
   wasHealthy: z.boolean().optional(),
+  /** One for each release that it is part of. A ConfigMap can be read by several workloads. */
+  verdicts: z.array(ChangeVerdict).optional(),
 });
 export type Change = z.infer<typeof Change>;
 nameSchema({ Change }, "A change to a resource's desired state.");

@@ -15,6 +15,12 @@ export const HistorySettings = z.strictObject({
   /** How long recorded changes are kept. */
   retentionDays: z.int().min(1).max(365),
   detection: DetectionSettings,
+  releases: z
+    .strictObject({
+      /** Gives [each release a verdict](../concepts/verification.md#releases), and opens an incident for one that is worse. */
+      enabled: z.boolean(),
+    })
+    .default({ enabled: true }),
 });
 export type HistorySettings = z.infer<typeof HistorySettings>;
 nameSchema({ HistorySettings }, 'What the change history records, how often and for how long.');

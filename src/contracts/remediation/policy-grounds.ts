@@ -24,6 +24,7 @@ export const PlainGrounds = z.enum([
   'missingSeverity',
   'split',
   'failedFix',
+  'releaseOnly',
   'noMatch',
   'everyPlan',
   'dryRunFailed',

@@ -57,6 +57,8 @@ export const Indicator = z.strictObject({
   stepSeconds: z.number().optional(),
   /** How late its source publishes. Its measurements end this long before the present. */
   delaySeconds: z.number().optional(),
+  /** For a release: how many of the requests per second may be health checks, which its source counts with the others. */
+  checksPerSecond: z.number().optional(),
   /** What its reader must remember, such as the usual share of errors. No verdict depends on it. */
   state: Json.optional(),
   /** Oldest first. */
@@ -100,6 +102,8 @@ export const RecoveryEvidence = z.strictObject({
   settings: RecoverySettings,
   /** When the affected workloads were changed in the minutes before the fix, oldest first. */
   releases: z.array(z.number()).optional(),
+  /** Set if it measures a release. Before a fix, the service had a fault. Before a release, it is presumed to work. */
+  isRelease: z.literal(true).optional(),
   /** Set if the symptoms go on until the plan's objects have worked off a queue. */
   hasBacklog: z.literal(true).optional(),
   /** Set if the incident has another unfinished fix. A `blocked` one waits for this plan's locks. */

@@ -1,5 +1,6 @@
 import { type Alert, Severity } from '../../contracts/alerts/alert.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { isReleaseAlert } from '../../contracts/releases/release.ts';
 import type { PolicyDoubt } from '../../contracts/remediation/policy-grounds.ts';
 import { truncateText } from '../../text/text.ts';
 import { findReason, incidentReasons } from '../../views/remediation/approval-reasons.ts';
@@ -34,6 +35,8 @@ export const applySafeguards: Stage = (decision, rules, input) => {
     split: incident.splitFrom || incident.splitInto,
     // A failed fix causes alerts, and alerts cause investigations. That must not become a loop.
     failedFix: hasFailedFix,
+    // The policy was written for the problems that a team alerts on.
+    releaseOnly: alerts.length > 0 && alerts.every(isReleaseAlert),
   });
   // A member of a project must not get around a tenant-wide approver by requesting a runbook that the policy allows.
   const why = doubt ?? (unownedTarget && ({ type: 'unownedTarget', target: unownedTarget } as const));

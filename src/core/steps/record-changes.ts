@@ -20,10 +20,13 @@ import type { InventoryCluster } from '../platform/ports/cluster.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
+import { judgeReleases } from '../releases/judge.ts';
+import type { RunTarget } from '../releases/run.ts';
 import { defineStep, type StepPorts } from './step.ts';
 
 /**
- * Records the changes in each of a tenant's clusters and AWS Regions that is due, and raises alerts for the problems that it sees.
+ * Records the changes in each of a tenant's clusters and AWS Regions that is due, raises alerts for the problems that it
+ * sees, and judges releases. `recheckSeconds` in its result is set if a release should not wait for the next period.
  * `periodSeconds` is how often the caller runs it. Runs may overlap, so that a slow cluster does not delay the others.
  * `only` limits a run to one result of {@link listRecordedTargets}.
  */
@@ -33,13 +36,24 @@ export const recordChanges = defineStep({
   input: z.strictObject({ tenant: z.string(), periodSeconds: z.number().default(60), only: z.string().optional() }),
   async run(ports, { tenant, periodSeconds, only }) {
     const run = { tenant, periodSeconds, settings: (await ports.settings.read(tenant, 'history')).value };
-    const { clusters, regions } = await findTargets(ports, run);
+    const { clusters, regions } = await findTargets(ports, tenant);
     const isSelected = (target: string) => (only ?? target) === target;
+    const rechecks: Instant[] = [];
+    const judge = async (target: Pick<RunTarget, 'cluster' | 'region'>) => {
+      const recheckAt = await judgeReleases(ports, { tenant, settings: run.settings, ...target });
+      if (recheckAt !== undefined) rechecks.push(recheckAt);
+    };
     const results = await Promise.allSettled([
-      ...clusters.filter(({ id }) => isSelected(id)).map((cluster) => recordIfDue(ports, run, cluster)),
+      ...clusters
+        .filter(({ id }) => isSelected(id))
+        .map((cluster) => recordIfDue(ports, run, cluster).finally(() => judge({ cluster: cluster.id }))),
       ...regions
         .filter((region) => isSelected(getAwsHistory(region)))
-        .map((region) => recordRegionIfDue(ports, run, region, clusters)),
+        .map((region) =>
+          recordRegionIfDue(ports, run, region, clusters).finally(() =>
+            judge({ cluster: getAwsHistory(region), region }),
+          ),
+        ),
     ]);
     // A target that cannot be read is stored as such, and is not a failure of Mendgate.
     for (const result of results)
@@ -48,15 +62,20 @@ export const recordChanges = defineStep({
         !(result.reason instanceof MendgateError && result.reason.code !== 'Internal')
       )
         throw result.reason;
-    return { read: results.filter((result) => result.status === 'fulfilled' && result.value !== undefined).length };
+    const [recheckAt] = rechecks.sort();
+    return {
+      read: results.filter((result) => result.status === 'fulfilled' && result.value !== undefined).length,
+      ...(recheckAt && { recheckSeconds: Math.max(0, secondsBetween(ports.clock.now(), recheckAt)) }),
+    };
   },
 });
 
 type Run = { tenant: string; periodSeconds: number; settings: HistorySettings };
 
-async function findTargets(ports: StepPorts<'record-changes'>, { tenant, settings }: Omit<Run, 'periodSeconds'>) {
+/** They are visited even if the history is turned off, so that their alerts resolve. */
+async function findTargets(ports: StepPorts<'record-changes'>, tenant: string) {
   const { regions } = ports.aws;
-  const hasAws = settings.enabled && regions.length > 0 && (await isPrimaryTenant(ports.store, tenant));
+  const hasAws = regions.length > 0 && (await isPrimaryTenant(ports.store, tenant));
   return {
     clusters: await listConnectedClusters(ports, tenant),
     regions: hasAws ? withIamRegions(regions) : [],
@@ -65,8 +84,7 @@ async function findTargets(ports: StepPorts<'record-changes'>, { tenant, setting
 
 /** Lists the names of the histories of a tenant's clusters and AWS Regions. It contacts none of them. */
 export async function listRecordedTargets(ports: StepPorts<'record-changes'>, tenant: string): Promise<string[]> {
-  const settings = (await ports.settings.read(tenant, 'history')).value;
-  const { clusters, regions } = await findTargets(ports, { tenant, settings });
+  const { clusters, regions } = await findTargets(ports, tenant);
   return [...clusters.map(({ id }) => id), ...regions.map(getAwsHistory)];
 }
 
@@ -86,7 +104,8 @@ async function recordRegionIfDue(
 ) {
   const [cluster, getKey] = [getAwsHistory(region), ports.aws.getRedactionKey];
   const recording = await loadItem(ports.store, schemas.recording, keys.recording(run.tenant, cluster));
-  if (getKey === undefined || !isDue(recording?.value, run, ports.clock.now())) return undefined;
+  if (!run.settings.enabled || getKey === undefined || !isDue(recording?.value, run, ports.clock.now()))
+    return undefined;
   const result = await recordRegion(ports, {
     ...run,
     cluster,

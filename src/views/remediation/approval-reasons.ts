@@ -30,6 +30,7 @@ export const incidentReasons = {
   missingSeverity: "the rules depend on the severity, and a user's alert has no severity",
   split: 'a user split the incident, which can lower its severity',
   failedFix: 'an earlier fix for this incident failed or was rejected',
+  releaseOnly: 'only the verdict on a release reports the problem, and none of your alerts does',
 };
 
 /** Everything that needs approval whatever the settings say, as the console and the documentation list it. */

@@ -78,6 +78,7 @@ async function install(namespace: string, history: Partial<HistorySettings> = {}
     inventory: { clusters: [{ id: 'prod' }], isMultiTenant: false },
     clusters: { open: async () => reader },
     aws: createAws(),
+    evidence: { open: async () => [] },
     timer: { sleep: async () => {} },
     ids: { next: () => 'id', secret: () => 'secret' },
     alerts: { send: async () => undefined },

@@ -133,6 +133,7 @@ const record = () =>
       inventory: { clusters: [{ id: 'prod' }], isMultiTenant: false },
       clusters: { open: async () => reader },
       aws: createAws(),
+      evidence: { open: async () => [] },
       timer: { sleep: async () => {} },
       ids: { next: () => 'id', secret: () => 'secret' },
       alerts: { send: async () => undefined },

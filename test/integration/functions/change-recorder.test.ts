@@ -24,6 +24,7 @@ test.skipIf(dynoxideSkipReason)('overlapping invocations store each change once 
       inventory: () => ports.inventory,
       clusters: () => ports.clusters,
       aws: () => ports.aws,
+      evidence: () => ports.evidence,
     },
     { MENDGATE_TENANT: tenant },
   );

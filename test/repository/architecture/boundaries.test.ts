@@ -38,6 +38,7 @@ const coreFeatures = [
   'incidents/proposals',
   'incidents/questions',
   'incidents/reported-fixes',
+  'releases',
   'user-steps',
   'notifications',
   'drafting',

@@ -14,6 +14,8 @@ export function writeFastConfig(
   cpSync(defaults, folder, { recursive: true });
   const shortDelays: typeof overrides = {
     workflow: { groupWaitSeconds: 1, ...overrides.workflow },
+    // A test that breaks a workload sends its own alert, which must be the one that opens the incident.
+    history: { releases: { enabled: false }, ...overrides.history },
     recovery: {
       stabilityWindowSeconds: 2,
       // Most tests never resolve their alert.

@@ -22,6 +22,10 @@ export interface Candidate {
   isAtOnset: boolean;
 }
 
+/** Whether the component was measured to be worse since the change, and does not merely pass on another's failure. */
+export const isMeasuredWorse = ({ change, place }: Pick<Candidate, 'change' | 'place'>): boolean =>
+  change.verdict === 'worse' && !place.isCleared;
+
 /** Lists the causes that the rules name. One that is only inferred rules no change out. */
 export const listNamedCauses = ({ hypotheses }: Examination): AnalysisResult[] =>
   hypotheses.flatMap(({ category = 'cause', analysis }) => (category === 'cause' ? analysis : []));

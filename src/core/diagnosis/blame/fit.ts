@@ -5,7 +5,7 @@ import { isSameTarget, toTargetKey } from '../../evidence/format.ts';
 import type { ReleasedChange } from '../changes/release.ts';
 import type { Component } from '../graph/component.ts';
 import { isWorkload } from '../graph/workload.ts';
-import type { Candidate } from './candidate.ts';
+import { type Candidate, isMeasuredWorse } from './candidate.ts';
 import { type Examination, findKnownCause } from './examination.ts';
 import { findPlace } from './path.ts';
 import { type FieldFit, fitField, setsFaultyValue } from './signs.ts';
@@ -109,7 +109,8 @@ function fitChange(candidate: Omit<Candidate, 'field'>): ChangeFit | undefined {
   const fieldFits = change.fields.map((field) => fitField({ ...candidate, field }));
   const leading = selectLeadingFields(fieldFits);
   const [best] = leading;
-  if (best === undefined || (examination.isRollingOut && !best.isEffectSeen)) return undefined;
+  const isMeasured = best?.signs.isMeasuredWorse === true;
+  if (best === undefined || (examination.isRollingOut && !best.isEffectSeen && !isMeasured)) return undefined;
   return {
     change,
     fieldFits,
@@ -119,7 +120,7 @@ function fitChange(candidate: Omit<Candidate, 'field'>): ChangeFit | undefined {
     canProduce: (cause) =>
       (best.isEffectSeen || isSameTarget(cause.object, change.object)) &&
       change.fields.some((field) => field.canProduce(cause) !== false),
-    isConfirmed: changesReportedObject(candidate) || best.isEffectSeen || change.predecessors === 'work',
+    isConfirmed: changesReportedObject(candidate) || best.isEffectSeen || isMeasured || change.predecessors === 'work',
     setsFaultyValue: setsFaultyValue(candidate),
   };
 }
@@ -145,7 +146,7 @@ function selectLeadingFields(fieldFits: readonly FieldFit[]): FieldFit[] {
 function weighChange(
   candidate: Omit<Candidate, 'field'>,
   fieldWeight: number,
-  { isEffectSeen }: FieldFit,
+  { isEffectSeen, signs }: FieldFit,
 ): Pick<Fit, 'weight' | 'negligibleFor'> {
   const { change, time } = candidate;
   const isLate = time.delaySeconds === undefined;
@@ -155,6 +156,9 @@ function weighChange(
     time: isEffectSeen && !isLate ? 1 : time.weight,
     place: change.exposure * weighPlace(candidate),
   };
+  // A comparison with the time before the release has shown that it has an effect, and when.
+  if (signs.isMeasuredWorse && factors.effect > 0)
+    Object.assign(factors, { effect: Math.max(1, fieldWeight), time: 1 });
   const weight = factors.effect * factors.time * factors.place * (change.needsManualUndo ? manualFactor : 1);
   if (weight >= minWeight) return { weight, negligibleFor: undefined };
   const [smallest] = (['effect', 'time', 'place'] as const).toSorted((a, b) => factors[a] - factors[b]);
@@ -173,6 +177,6 @@ function weighPlace(candidate: Omit<Candidate, 'field'>): number {
   const isAlerting =
     component === source || (startsAtAlerts && distance === 0 && component.resource.kind === 'Service');
   // A server can stay ready while only its clients log the fault that a rule has traced to it.
-  const isReported = isAlerting || setsFaultyValue(candidate);
+  const isReported = isAlerting || setsFaultyValue(candidate) || isMeasuredWorse(candidate);
   return Math.max(place.weight, isReported ? reportedWeight : 0) * distanceFactor ** distance;
 }

@@ -13,7 +13,7 @@ import { findSource } from '../graph/source.ts';
 import { isWorkload } from '../graph/workload.ts';
 import { isSymptomOnly } from '../hypothesis.ts';
 import { findAlternative } from './alternatives.ts';
-import { type Candidate, listNamedCauses, listSelfAndCallers } from './candidate.ts';
+import { type Candidate, isMeasuredWorse, listNamedCauses, listSelfAndCallers } from './candidate.ts';
 import { findKnownCause } from './examination.ts';
 import { listNext, namesDependency } from './path.ts';
 import type { Fit, Signs } from './weigh.ts';
@@ -46,14 +46,27 @@ export function fitField(candidate: Candidate): FieldFit {
   if (isLimitReached(candidate) || (mention === undefined && hasItsErrors(candidate)))
     return { diff, weight: seenEffectWeight, isEffectSeen: true, signs: { isFailing: true, wasHealthyAfter: false } };
 
-  const signs = collectSigns(candidate, mention);
+  const collected = collectSigns(candidate, mention);
+  const signs = isNewImage(candidate) ? limitToOwnFailure(candidate, collected) : collected;
+  // A verdict is on the release as a whole, and singles out none of its fields.
+  const measured = { isMeasuredWorse: true, fitsAnyField: signs.fitsAnyField === true || !signs.isFailing };
   return {
     diff,
     weight: getFieldWeight(candidate) * getMentionFactor(candidate, mention),
     isEffectSeen: false,
-    signs: isNewImage(candidate) ? limitToOwnFailure(candidate, signs) : signs,
+    signs: isMeasuredWorse(candidate) && field.weight > 0 ? { ...signs, ...measured } : signs,
   };
 }
+
+/**
+ * Whether the verdict on a release speaks for a field. It rests on a minute or two of ordinary requests, so it says nothing
+ * against a latent fault that the errors or a rule point to.
+ */
+const wasJudgedHealthy = (candidate: Candidate, mention: Mention | undefined): boolean =>
+  candidate.change.verdict === 'healthy' &&
+  mention === undefined &&
+  !producesCause(candidate) &&
+  !holdsFault(candidate);
 
 /** A component that shows no failure does not show at which stage a field has its effect, but a rule can. */
 const getFieldWeight = (candidate: Candidate): number =>
@@ -61,7 +74,7 @@ const getFieldWeight = (candidate: Candidate): number =>
 
 function collectSigns(candidate: Candidate, mention: Mention | undefined): Signs {
   const { field, wasHealthy, isAtOnset } = candidate;
-  const wasHealthyAfter = wasHealthy && !field.canActLate;
+  const wasHealthyAfter = (wasHealthy || wasJudgedHealthy(candidate, mention)) && !field.canActLate;
   // A change that has worked is suspected again only for a mention that cannot be chance.
   const isDistinctive = mention?.isValue && mention.word.length >= distinctiveLength;
   return {

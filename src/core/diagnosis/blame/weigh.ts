@@ -10,6 +10,8 @@ export interface Signs {
   /** The word of the change that the errors contain. */
   named?: string | undefined;
   isFailing?: boolean;
+  /** Set if the verdict on its release is that the component got worse. */
+  isMeasuredWorse?: boolean;
   /** Set if the failure speaks against the change, but not against one of its fields. */
   fitsAnyField?: boolean;
   isRouting?: boolean;
@@ -76,6 +78,8 @@ export function judge(signs: Signs): Pick<WeighedChange, 'reason' | 'why'> {
   if (signs.isDangling) return { reason: 'dangling', why: 'it leaves a reference to something that does not exist' };
   if (signs.named) return { reason: 'named', why: `the errors or other evidence mention "${signs.named}"` };
   if (signs.objection) return { reason: undefined, why: signs.objection };
+  if (signs.isMeasuredWorse)
+    return { reason: 'failing', why: 'its service was measured to be worse since its release' };
   if (signs.wasHealthyAfter) return { reason: undefined, why: 'it worked until the failure began' };
   if (signs.isFailing) return { reason: 'failing', why: 'what it changed fails in a way that it can cause' };
   if (signs.isExplainedElsewhere) return { reason: undefined, why: 'a rule or the errors point to another cause' };

@@ -39,7 +39,7 @@ import { breaksAddress, breaksTargetPort, type Dependent, isChangeOf, usesField,
 import { type FieldContext, hasGrown, weighField } from './field-weight.ts';
 import { compareReplacedConfigMap, listReleases, type Release } from './grouping.ts';
 import { findOwnerChange, selectOwnerFields } from './owner-changes.ts';
-import type { FieldEffect, ReleasedChange } from './release.ts';
+import { type FieldEffect, findVerdict, type ReleasedChange } from './release.ts';
 import { reportRelease } from './report.ts';
 import { canActLate, compareWithOnset, findLoading, findLoadTime, routingKinds } from './timing.ts';
 
@@ -87,6 +87,7 @@ function toReleasedChange(
     predecessors: workload && compareWithOlderPods(cluster, difference, workload),
     fields:
       type === 'updated' ? listFieldEffects(cluster, difference, dependent) : [toWholeObject(difference, dependent)],
+    verdict: findVerdict([difference], resource),
     loadedAt: workload && findLoadTime(difference, workload),
     findLoading: (onset) => findLoading(difference, workload, onset),
     compareWithOnset: (workedUntil) => compareWithOnset(cluster, difference, workload, workedUntil),

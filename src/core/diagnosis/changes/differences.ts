@@ -23,7 +23,7 @@ import { isJsonEqual } from '../../platform/common/json.ts';
 
 /** A change that is still in effect. For an update, `fields` has the parts that were not overwritten since. */
 export interface Difference
-  extends Pick<Change, 'at' | 'notBefore' | 'by' | 'revision' | 'commit' | 'wasHealthy' | 'manifest'> {
+  extends Pick<Change, 'at' | 'notBefore' | 'by' | 'revision' | 'commit' | 'wasHealthy' | 'manifest' | 'verdicts'> {
   type: NonNullable<Change['type']>;
   target: Target;
   /** The present object, if it exists and was read. */
@@ -72,9 +72,10 @@ export const listDifferences = memoizeByState((cluster, namespace: string | unde
     [...joined, ...repeats, ...edits].flatMap((item) => item.fields.map((field) => [toKey(item, field), item])),
   );
   const revised = revisions.map((item) => {
-    const [same] = item.fields
+    const recordedEdits = item.fields
       .flatMap((field) => latest.get(toKey(item, field)) ?? [])
       .sort((a, b) => compareStrings(a.at, b.at));
+    const [same] = recordedEdits;
     const { at = item.at, by, revision, commit, wasHealthy, isRevert } = same ?? {};
     const authors = item.fields.map((field) => [field, latest.get(toKey(item, field))?.by ?? ''] as const);
     const laterAuthors = new Map(authors.filter(([, author]) => author !== '' && author !== by));
@@ -88,6 +89,7 @@ export const listDifferences = memoizeByState((cluster, namespace: string | unde
       commit,
       isRevert,
       wasHealthy: item.wasHealthy ?? wasHealthy,
+      verdicts: recordedEdits.flatMap(({ verdicts = [] }) => verdicts),
       ...(isMisdated && { at, notBefore: undefined }),
     };
   });
@@ -192,7 +194,7 @@ function listRecorded(cluster: ClusterState, namespace: string | undefined): Dif
   );
   const inverses = new Set<unknown>();
   return compared.flatMap((change): Difference[] => {
-    const { type = 'updated', diff = [], at, notBefore, by, revision, commit, wasHealthy, manifest } = change;
+    const { type = 'updated', diff = [], at, notBefore, by, revision, commit, wasHealthy, manifest, verdicts } = change;
     const target = toTarget({ namespace: undefined, ...change.object });
     const kind = AnyKind.safeParse(target.kind).data;
     const found = kind && cluster.get({ ...target, kind });
@@ -205,7 +207,7 @@ function listRecorded(cluster: ClusterState, namespace: string | undefined): Dif
     for (const field of isRevert ? [] : diff)
       inverses.add(toKey({ target }, { ...field, before: field.after, after: field.before }));
     const origin = { at, notBefore, by, revision, commit, isRevert, createdAt: creations.get(toTargetKey(target)) };
-    return [{ type, target, object, fields: diff, ...origin, wasHealthy, manifest }];
+    return [{ type, target, object, fields: diff, ...origin, wasHealthy, manifest, verdicts }];
   });
 }
 

@@ -27,6 +27,8 @@ export interface ReleasedChange extends Pick<Change, 'at' | 'notBefore' | 'by'> 
   isTraceable: boolean;
   /** Set if the instances with it fail: whether those without it `work` in the same surroundings, or `fail-alike`. */
   predecessors?: 'work' | 'fail-alike' | undefined;
+  /** What was measured of the component just after the release. It is `worse` only while that lasts. */
+  verdict?: 'healthy' | 'worse' | undefined;
   /** Since when the oldest of the present instances has run with it, if that is known. */
   loadedAt?: Instant | undefined;
   /** Says how it had taken effect when a failure began. It is undefined if it took effect later. */
@@ -38,6 +40,18 @@ export interface ReleasedChange extends Pick<Change, 'at' | 'notBefore' | 'by'> 
   compareWithOnset(workedUntil: Instant | undefined): 'served' | 'at-onset' | undefined;
   /** Describes its release, and lists the ways to undo that. */
   report(assessment: ReleaseAssessment): ReleaseReport;
+}
+
+/** Finds the verdict that tells blame something about a resource, among those on the changes of one release. */
+export function findVerdict(
+  changes: readonly Pick<Change, 'verdicts'>[],
+  { kind, name }: Target,
+): ReleasedChange['verdict'] {
+  const own = changes
+    .flatMap(({ verdicts = [] }) => verdicts)
+    .filter(({ resource }) => resource.kind === kind && resource.name === name);
+  if (own.some(({ verdict, isResolved }) => verdict === 'worse' && !isResolved)) return 'worse';
+  return own.length > 0 && own.every(({ verdict }) => verdict === 'healthy') ? 'healthy' : undefined;
 }
 
 /** How a change has taken effect before a failure. */

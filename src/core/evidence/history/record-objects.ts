@@ -17,8 +17,9 @@ import { countBytes } from '../changes/mask-state.ts';
 import { findCreator, findEdits, findRevision } from './authors.ts';
 import { compareBaselines, createBaseline, type RedactionOptions } from './baseline.ts';
 import { findSteadyTime, getHealth, isUsedBy } from './health.ts';
-import { createChangeItem, createGapItem, type HistoryRef } from './list-changes.ts';
+import { createGapItem, type HistoryRef } from './list-changes.ts';
 import { getVersion, hasHealth, isListedInFull, isRecorded, type RecordedType } from './recorded-types.ts';
+import { createDifferenceItems } from './release-changes.ts';
 
 /** One read of a cluster. */
 export interface ReadContext extends HistoryRef, Pick<Ports, 'store' | 'clock'> {
@@ -305,7 +306,7 @@ function storeChanges(context: ReadContext, subject: Subject, changes: readonly 
     const reason = 'the values are binary or too large to keep';
     const gap = { ...toGapSubject(subject), from: notBefore, to: at, reason };
     return [
-      createChangeItem(context, id, change),
+      ...createDifferenceItems(context, id, change),
       ...(type === 'updated' && !diff ? [createGapItem(context, gap)] : []),
     ];
   });

@@ -10,7 +10,7 @@ const batchSize = 100;
 const maxBatches = 10;
 
 /**
- * Deletes a tenant's changes and gaps after `retentionDays`. If a cluster has not been read for that long, because it was
+ * Deletes a tenant's changes, gaps and releases after `retentionDays`. If a cluster has not been read for that long, because it was
  * removed or recording is off, the last states of its objects are deleted too.
  */
 export async function pruneHistory(
@@ -24,7 +24,7 @@ export async function pruneHistory(
   for await (const listed of iterateList(store, schemas.recording, { list: indexes.recordings(tenant) })) {
     if (isSpent()) return;
     const { cluster, readAt, scheduledAt = now } = listed.value;
-    for (const list of [indexes.changes(tenant, cluster), indexes.gaps(tenant, cluster)])
+    for (const list of [indexes.changes, indexes.gaps, indexes.releases].map((index) => index(tenant, cluster)))
       await deleteAll(store, () => store.queryIndex({ list, range: { from: '0', to: cutoff }, limit: batchSize }));
     if ((readAt ?? scheduledAt) >= cutoff) continue;
     const recording = await loadItem(store, schemas.recording, keys.recording(tenant, cluster));
@@ -32,8 +32,10 @@ export async function pruneHistory(
     // Versions go first, so that an object is fetched again if recording resumes meanwhile.
     const deletePrefix = (prefix: string) =>
       deleteAll(store, () => store.query({ pk: historyPartition(tenant, cluster), prefix, limit: batchSize }));
-    if ((await deletePrefix(prefixes.objectVersions())) && (await deletePrefix(prefixes.baseline)))
-      await store.write([deleteItem(recording)]);
+    let isEmpty = true;
+    for (const prefix of [prefixes.objectVersions(), prefixes.baseline, prefixes.releaseTask])
+      isEmpty &&= await deletePrefix(prefix);
+    if (isEmpty) await store.write([deleteItem(recording)]);
   }
 }
 

@@ -48,7 +48,7 @@ export async function prepareQueries(
 /** Returns the queries by which a verification counts the requests to a workload, if a team has given any. */
 export async function findOwnQueries(round: Round, workload: Resource): Promise<OwnQueries | undefined> {
   const { settings, store } = round.ports;
-  const { tenant, cluster = '' } = round.proposal;
+  const { tenant, cluster = '' } = round.subject;
   const { namespace = '' } = workload;
   const entries = listEntries((await settings.read(tenant, 'probes')).value, cluster, namespace);
   if (entries.length === 0) return undefined;

@@ -35,7 +35,7 @@ export function assess(evidence: RecoveryEvidence): Assessment {
   const isDisturbed = disturbance !== undefined && isLingering(disturbance, evidence);
   const courses = listCourses(evidence, isDisturbed ? 0 : disturbance?.endedAt);
   const affected = courses.filter(({ indicator }) => indicator.relation === 'affected');
-  const harmed = listHarmed(affected, rollout);
+  const harmed = listHarmed(affected, evidence);
   const failing = listFailing(affected, evidence);
   const isOverdue = rollout.is === 'running' && rollout.waitedSeconds >= getDeadline(evidence);
 
@@ -64,7 +64,8 @@ function listFailing(affected: readonly Course[], evidence: RecoveryEvidence): C
   return affected.filter((course) => isFailing(course) && (!isWorkingOff || course.indicator.kind === 'availability'));
 }
 
-const getDeadline = ({ settings, rollout }: RecoveryEvidence): number =>
+/** Returns for how many seconds a rollout may make no progress, or a verdict stay pending. */
+export const getDeadline = ({ settings, rollout }: RecoveryEvidence): number =>
   Math.max(settings.deadlineSeconds, rollout.deadlineSeconds ?? 0);
 
 /** The last two rows: the rollout is complete, and nothing is failing. */

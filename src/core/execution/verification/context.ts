@@ -1,14 +1,16 @@
 import { AwsRef } from '../../../contracts/aws/resources.ts';
-import type { Resource } from '../../../contracts/common/resource.ts';
+import { isAwsResource, type Resource } from '../../../contracts/common/resource.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { verifierPorts } from '../../../contracts/deployment/wiring.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { AlertRecord } from '../../../contracts/incidents/incident.ts';
+import type { StoredRelease } from '../../../contracts/releases/release.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
 import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { collectAwsState } from '../../diagnosis/aws/collect.ts';
 import { ChangeFacts } from '../../diagnosis/causes/changes/suspect-change.ts';
+import type { QueryContext } from '../../diagnosis/collect/run-queries.ts';
 import { createStateReader, type StateReader } from '../../diagnosis/collect/state-reader.ts';
 import { openWithSources } from '../../platform/access/evidence-sources/attach.ts';
 import { meterAws } from '../../platform/access/evidence-sources/scan-budget.ts';
@@ -21,23 +23,66 @@ import { loadItems } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
 import { getPlanNamespace } from './readers/kubernetes/subjects.ts';
 
-/** Read-only access to the state of a plan's targets. */
-export interface CheckContext {
-  ports: Pick<Ports, (typeof verifierPorts)[number]>;
-  proposal: Proposal;
+/** What the readers need to know about a release. They read the time before it afterwards. */
+export interface MeasuredRelease
+  extends Pick<
+    StoredRelease,
+    'resource' | 'at' | 'startedAt' | 'comparedWith' | 'wasHealthy' | 'rollsOut' | 'verdict'
+  > {
+  /** The resources of the releases that are measured at the same time. Their failures show no disturbance. */
+  others: readonly Resource[];
+}
+
+/** What a verification measures: a fix, which has a plan, or a release. */
+export type Subject = Pick<Proposal, 'id' | 'tenant' | 'project' | 'cluster' | 'createdAt'> &
+  ({ plan: Plan; release?: undefined } | { plan?: undefined; release: MeasuredRelease });
+
+/** Read-only access to the state of a subject at one moment. */
+export interface SubjectContext {
+  ports: Pick<Ports, 'store' | 'settings' | 'clusters' | 'aws' | 'evidence' | 'clock'>;
+  subject: Subject;
+  /** Set if the subject is a fix. */
+  proposal?: Proposal;
   now: Instant;
   /** Set if `now` is in the past, and the state comes from the evidence of that time. */
   isReplayed?: true;
-  /** Reads the plan's cluster. The checks of one round share its reads. */
+  /** Reads the subject's cluster. The checks of one round share its reads. */
   cluster: StateReader;
-  /** Reads the AWS resources that the plan is about. Repeated calls share one read. */
+  /** Reads the subject's AWS resources. Repeated calls share one read. */
   readAwsState(): Promise<ClusterStateRecord>;
+}
+
+/** The context of a fix. Its checks can also send requests and run commands. */
+export interface CheckContext extends SubjectContext {
+  ports: Pick<Ports, (typeof verifierPorts)[number]>;
+  proposal: Proposal;
   /** Returns what the checks have read, if anything. */
   getEvidence(): Promise<ClusterStateRecord | undefined>;
 }
 
+/** Whether a subject is measured by the state and metrics of AWS resources. */
+export const isOnAws = ({ plan, release }: Subject): boolean =>
+  plan ? plan.verification.type === 'aws' : isAwsResource(release.resource);
+
+/** Creates a reader of a cluster and of the evidence sources that a project may use. */
+export const createClusterReader = (
+  ports: SubjectContext['ports'],
+  scope: Pick<Proposal, 'tenant' | 'project' | 'cluster'> & { session: string; incident?: string },
+  now: Instant,
+  options: Pick<QueryContext, 'signalOptions' | 'logPeriod'>,
+): StateReader =>
+  createStateReader({
+    source: scope.cluster ?? '',
+    at: now,
+    open: async () => ({
+      cluster: await openWithSources(ports, { ...scope, cluster: requireCluster(scope) }),
+      settings: (await ports.settings.read(scope.tenant, 'diagnosis')).value,
+      ...options,
+    }),
+  });
+
 /**
- * Creates the context for one round of checks.
+ * Creates the context for one round of checks of a fix.
  *
  * @param reuseSince - Metrics that an earlier round has read from this time on are used until their period ends.
  * @param logPeriod - Limits the logs that findings are derived from.
@@ -50,19 +95,14 @@ export function createCheckContext(
   logPeriod?: LogPeriod,
 ): CheckContext {
   const { id: session, tenant, plan } = proposal;
-  const cluster = createStateReader({
-    source: proposal.cluster ?? '',
-    at: now,
-    open: async () => ({
-      cluster: await openWithSources(ports, { ...proposal, cluster: requireCluster(proposal), session }),
-      settings: (await ports.settings.read(tenant, 'diagnosis')).value,
-      signalOptions: { reuseSince, omitNodes: getPlanNamespace(plan) !== undefined },
-      ...(logPeriod && { logPeriod }),
-    }),
+  const cluster = createClusterReader(ports, { ...proposal, session }, now, {
+    signalOptions: { reuseSince, omitNodes: getPlanNamespace(plan) !== undefined },
+    ...(logPeriod && { logPeriod }),
   });
   let aws: Promise<ClusterStateRecord> | undefined;
   return {
     ports,
+    subject: proposal,
     proposal,
     now,
     cluster,

@@ -1,4 +1,4 @@
-// Runs the readers before a fix and at each check after it, and has their measurements assessed.
+// Runs the readers before a fix or a release and at each check after it, and has their measurements assessed.
 
 import { undoActionId } from '../../../contracts/changes/revert.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
@@ -8,7 +8,7 @@ import type { RecoverySettings } from '../../../contracts/config/settings.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { Indicator, Verification } from '../../../contracts/remediation/verification.ts';
 import { assess } from './assess.ts';
-import { type CheckContext, loadAlerts } from './context.ts';
+import { type CheckContext, loadAlerts, type SubjectContext } from './context.ts';
 import { lingeringSeconds } from './controls.ts';
 import { listCourses } from './course.ts';
 import { readAlertQueries } from './readers/alert-queries.ts';
@@ -25,8 +25,9 @@ import { readMetrics } from './readers/metrics.ts';
 import { findOtherFixes, type OtherOutageFinder, readOtherFaults } from './readers/other-faults.ts';
 import { readOwnRequests } from './readers/own-requests.ts';
 import { readConfiguredProbes, readPlanProbes } from './readers/probes.ts';
+import { readDependencies, readReleased } from './readers/released.ts';
 import { readReleases } from './readers/releases.ts';
-import { describeError, markUnknown, type Reader, type Round } from './readers/round.ts';
+import { describeError, type FixRound, isFixRound, markUnknown, type Reader, type Round } from './readers/round.ts';
 import { readRunbookChecks } from './readers/runbook.ts';
 import { combineStates, type TargetReader, type TargetReading } from './readers/target-state.ts';
 import { readUsage } from './readers/usage.ts';
@@ -36,44 +37,56 @@ import { advanceRollout } from './rollout.ts';
 import { getCheckInterval, getWakeInterval, getWatchInterval, getWatchSeconds } from './schedule.ts';
 import { isBad, roundTime, selectBefore, selectSince } from './timeline.ts';
 
-/** These measure what the plan changes, and so tell when it has taken effect. */
+/** Limits a reader to fixes. It needs a plan or alerts, or it lags too much, or it is active and sends requests or commands. */
+const ofFix =
+  (read: (round: FixRound) => Promise<Indicator[]>): Reader =>
+  async (round) =>
+    isFixRound(round) ? read(round) : [];
+const ofPlan =
+  (read: (round: FixRound) => ReturnType<TargetReader>): TargetReader =>
+  async (round) =>
+    isFixRound(round) ? read(round) : undefined;
+
+/** These measure what is changed, and so tell when the change has taken effect. */
 const targetReaders: Record<string, TargetReader> = {
-  'Kubernetes objects': readKubernetesTargets,
-  'AWS resources': readAwsTargets,
-  'plan probes': readPlanProbes,
-  "runbook's checks": readRunbookChecks,
+  'Kubernetes objects': ofPlan(readKubernetesTargets),
+  'AWS resources': ofPlan(readAwsTargets),
+  'plan probes': ofPlan(readPlanProbes),
+  "runbook's checks": ofPlan(readRunbookChecks),
+  release: readReleased,
 };
 /** These measure the watched workloads. */
 const workloadReaders: Record<string, Reader> = {
   'request counts': (round) => readCounts(round, 'affected'),
   logs: (round) => readLogs(round, 'affected', 'neighbor'),
-  metrics: readMetrics,
+  metrics: ofFix(readMetrics),
 };
 /** These measure the symptoms. Each sees what those before it have measured. */
 const symptomReaders: Record<string, Reader> = {
-  Jobs: readJobs,
-  'alert queries': readAlertQueries,
-  alerts: readAlerts,
+  Jobs: ofFix(readJobs),
+  'alert queries': ofFix(readAlertQueries),
+  alerts: ofFix(readAlerts),
   ...workloadReaders,
-  'external checks': readExternalChecks,
-  usage: readUsage,
+  'external checks': ofFix(readExternalChecks),
+  usage: ofFix(readUsage),
   'AWS metrics': readAwsSignals,
-  'requests of Mendgate': readOwnRequests,
-  probes: readConfiguredProbes,
+  'requests of Mendgate': ofFix(readOwnRequests),
+  probes: ofFix(readConfiguredProbes),
 };
 /** These matter only while something fails. Their sources have a history, so they are not read otherwise. */
 const controlReaders: Record<string, Reader> = {
   'control request counts': (round) => readCounts(round, 'control'),
   'control logs': (round) => readLogs(round, 'control'),
   nodes: readNodes,
+  dependencies: readDependencies,
 };
 
 /** An alert reopens its incident by itself. A watch runs no commands, and sends no requests that Mendgate has chosen. */
 const unwatchedReaders = ['alerts', "runbook's checks", 'requests of Mendgate'];
 const probeReaders = ['plan probes', 'probes'];
 
-/** Covers the time that a check itself takes. */
-const toleratedDelaySeconds = 15;
+/** Covers the time that a check itself takes. That of a release also waits for the next run of the change recorder. */
+const toleratedDelaySeconds = { fix: 15, release: 120 };
 
 /** Returns a verification that has measured nothing yet. */
 export const createVerification = (settings: RecoverySettings, startedAt: Instant): Verification => ({
@@ -92,25 +105,27 @@ export const createVerification = (settings: RecoverySettings, startedAt: Instan
 });
 
 /**
- * Measures the state just before a plan runs. A source that fails is recorded as unknown, and read again later.
+ * Measures the state just before a plan runs or, from the sources' history, that before a release. A source that fails is
+ * recorded as unknown, and read again later.
  *
  * @throws MendgateError if the Kubernetes objects that the plan changes cannot be read. The plan must not run then.
  */
 export async function startVerification(
-  context: CheckContext,
-  incident: Incident,
+  context: SubjectContext,
+  incident: Incident | undefined,
   settings: RecoverySettings,
 ): Promise<Verification> {
-  const { proposal, now } = context;
-  const spec = proposal.plan.verification;
+  const { subject, now } = context;
+  const { plan, release } = subject;
   const empty: Verification = {
     ...createVerification(settings, now),
-    ...(spec.type === 'kubernetes' && spec.hasBacklog && { hasBacklog: true }),
-    ...(proposal.plan.action.id === undoActionId && { isRollback: true }),
+    ...(plan?.verification.type === 'kubernetes' && plan.verification.hasBacklog && { hasBacklog: true }),
+    ...(plan?.action.id === undoActionId && { isRollback: true }),
+    ...(release && { isRelease: true, startedAt: release.startedAt }),
   };
   if (!isMeasurable(context)) return empty;
   const round: Round = { ...(await openRound(context, incident, empty)), isBeforeFix: true };
-  round.baseline = await capturePlanBaseline(round);
+  if (isFixRound(round)) round.baseline = await capturePlanBaseline(round);
   await updateWorkloads(round);
   await readTargets(round);
   await runReaders(round, symptomReaders);
@@ -118,28 +133,32 @@ export async function startVerification(
   return { ...empty, baseline, workloads, releases: await readReleases(round), indicators: limitSize(indicators) };
 }
 
-/** Measures again after a plan has run, and returns the verification with its new verdict. */
+/** Measures again after a plan has run or a release was made, and returns the verification with its new verdict. */
 export async function checkRecovery(
-  context: CheckContext,
-  incident: Incident,
+  context: SubjectContext,
+  incident: Incident | undefined,
   previous: Verification,
   settings: RecoverySettings,
   findOtherOutage?: OtherOutageFinder,
 ): Promise<Verification> {
-  const { now, proposal } = context;
+  const { now, subject } = context;
   const round = await openRound(context, incident, { ...previous, settings });
-  const { otherFix, isOwn, otherFault } = await findOtherFixes(context);
+  const { otherFix, isOwn = round.isOwn, otherFault } = isFixRound(round) ? await findOtherFixes(round) : {};
   round.isOwn = isOwn;
   const targets = isMeasurable(context) ? await readTargets(round) : [];
   round.rollout = advanceRollout(round.rollout, combineStates(targets.map(({ state }) => state)), round);
 
   if (isMeasurable(context) && round.rollout.effectAt !== undefined) {
-    if (round.mayRecover) await updateWorkloads(round);
+    if (round.mayRecover && subject.plan) await updateWorkloads(round);
     await runReaders(round, symptomReaders);
     const isFailing = hasRecentFailure(round);
+    // The controls of a release are selected each time, because more and more of them may be released too.
+    if (isFailing && subject.release) await updateWorkloads(round);
     if (isFailing) await readControls(round);
     if (isFailing || round.mayRecover)
-      await runReaders(round, { 'other faults': (current) => readOtherFaults(current, otherFault, findOtherOutage) });
+      await runReaders(round, {
+        'other faults': ofFix((current) => readOtherFaults(current, otherFault, findOtherOutage)),
+      });
   }
   const { rollout, workloads, elapsedSeconds } = round;
   const indicators = limitSize(round.indicators).map(
@@ -160,7 +179,7 @@ export async function checkRecovery(
     checks: previous.checks + 1,
     usage: targets.find(({ usage }) => usage)?.usage,
   };
-  return { ...next, nextCheckAt: addSeconds(now, getCheckInterval(proposal.plan, next)) };
+  return { ...next, nextCheckAt: addSeconds(now, getCheckInterval(subject, next)) };
 }
 
 /** Goes on measuring after a verdict. `previous` is the verification with that verdict, or the last result of this function. */
@@ -188,7 +207,7 @@ export async function measureAfterVerdict(
     watchedFrom: previous.watchedFrom ?? previous.elapsedSeconds,
     checkedAt: now,
   };
-  return { ...next, nextCheckAt: addSeconds(now, getWatchInterval(context.proposal.plan, next)) };
+  return { ...next, nextCheckAt: addSeconds(now, getWatchInterval(context.subject, next)) };
 }
 
 /** Whether a verdict is to be watched, and something can contradict it. */
@@ -209,17 +228,19 @@ export function listWatchedReaders(verification: Verification): string[] {
 }
 
 /** Commands without checks do not say when they have taken effect. */
-function isMeasurable({ proposal: { plan } }: CheckContext): boolean {
-  const spec = plan.verification;
-  return spec.type !== 'runbook' || spec.checks.length > 0 || changesCluster(plan);
-}
+const isMeasurable = ({ subject: { plan } }: SubjectContext): boolean =>
+  plan?.verification.type !== 'runbook' || plan.verification.checks.length > 0 || changesCluster(plan);
 
-async function openRound(context: CheckContext, incident: Incident, previous: Verification): Promise<Round> {
+async function openRound(
+  context: SubjectContext,
+  incident: Incident | undefined,
+  previous: Verification,
+): Promise<Round> {
   const { checkedAt, nextCheckAt = checkedAt, settings, baseline, workloads, startedAt } = previous;
   const passedSeconds = Math.max(0, secondsBetween(checkedAt, context.now));
   const plannedSeconds = secondsBetween(checkedAt, nextCheckAt);
   // A check is late if the server was down or its clock stepped forward. Only one wait has surely passed then.
-  const isLate = passedSeconds > plannedSeconds + toleratedDelaySeconds;
+  const isLate = passedSeconds > plannedSeconds + toleratedDelaySeconds[context.proposal ? 'fix' : 'release'];
   // Sources report by the time of day, so the timeline follows the clock, unless that shows a time before the fix.
   const sinceStart = secondsBetween(startedAt, context.now);
   const elapsedSeconds = roundTime(sinceStart >= 0 ? sinceStart : previous.elapsedSeconds + passedSeconds);
@@ -228,8 +249,8 @@ async function openRound(context: CheckContext, incident: Incident, previous: Ve
   const windowSeconds = settings.stabilityWindowSeconds;
   return {
     ...context,
-    incident,
-    alerts: await loadAlerts(context.ports.store, context.proposal),
+    ...(incident && { incident }),
+    alerts: context.proposal ? await loadAlerts(context.ports.store, context.proposal) : [],
     settings,
     baseline,
     workloads,

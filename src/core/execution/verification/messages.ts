@@ -26,7 +26,8 @@ export function describeProblems(courses: readonly Course[]): string {
   return [...new Set(problems)].slice(0, maxListed).join('; ') || 'the change has not taken effect';
 }
 
-function describeProblem({ name, kind }: Indicator, timeline: readonly Measurement[]): string {
+/** Says in a clause what the latest problem in some measurements of an indicator was. */
+export function describeProblem({ name, kind }: Indicator, timeline: readonly Measurement[]): string {
   const latest = timeline.findLast(({ is }) => is !== 'good');
   if (latest === undefined) return `there is no measurement of ${name} since the fix took effect`;
   if (latest.omitsName) return `${name} ${latest.message}`;

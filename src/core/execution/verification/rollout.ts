@@ -36,8 +36,17 @@ export function advanceRollout(previous: Rollout, state: TargetState, round: Rou
   }
   // Pods that are healthy between their crashes must not start the verification anew.
   if (hasArrived && previous.is === 'failed') return { ...waited, is: 'complete' };
-  if (state.is === 'passed' || hasArrived)
-    return { ...waited, is: 'complete', effectAt: now, progressAt: now, waitedSeconds: 0, deadlineSeconds };
+  if (state.is === 'passed' || hasArrived) {
+    const effectAt = findEffectTime(state, round);
+    return {
+      ...waited,
+      is: 'complete',
+      effectAt,
+      progressAt: now,
+      waitedSeconds: roundTime(now - effectAt),
+      deadlineSeconds,
+    };
+  }
 
   const current = { ...waited, ...trackProgress(waited, state.progress, now), deadlineSeconds };
   const { progressAt = now, waitedSeconds } = current;
@@ -51,6 +60,13 @@ export function advanceRollout(previous: Rollout, state: TargetState, round: Rou
   if (failedSeconds >= stallSeconds || (state.hasError && isOverdue))
     return { ...current, is: 'stalled', effectAt: failingSince };
   return { ...current, is: 'running', effectAt: state.isServing ? (previous.effectAt ?? now) : undefined };
+}
+
+/** A release is noticed late, so it counts from when its target says that it became ready. */
+function findEffectTime(state: TargetState, round: Round): number {
+  const { subject, elapsedSeconds: now } = round;
+  const readyAt = subject.release && state.is === 'passed' ? state.steadySince : undefined;
+  return readyAt === undefined ? now : Math.min(now, Math.max(0, toElapsed(round, readyAt)));
 }
 
 function mergePeriods(periods: readonly Period[]): Period[] {

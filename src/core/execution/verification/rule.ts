@@ -1,7 +1,7 @@
 // The rule by which an indicator of work confirms a recovery.
 
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
-import type { Measurement } from '../../../contracts/remediation/verification.ts';
+import type { Indicator, Measurement } from '../../../contracts/remediation/verification.ts';
 import { type Course, extendToSlots, isOwnRequests, selectSlots, wasBad } from './course.ts';
 import { getChanceOfRise } from './significance.ts';
 import { hasUnusualFailures, minFailures } from './slots.ts';
@@ -45,18 +45,22 @@ export function selectWork(affected: readonly Course[]): Course[] {
 
 const hadMoreThanStrays = ({ before }: Course): boolean => hasUnusualFailures(count(before), 0);
 
-function getRun(course: Course, { stabilityWindowSeconds, minRequests }: RecoverySettings, pause: number): Run {
+/** Returns an indicator's latest run of good slots, which must also outlast `pause` seconds. */
+export function getRun(course: Course, { stabilityWindowSeconds, minRequests }: RecoverySettings, pause = 0): Run {
   const { indicator, before, after, relapses } = course;
   const slots = selectSlots(selectLastRun(after, 'good'), indicator);
   const minSeconds = extendToSlots((indicator.windows ?? 1) * stabilityWindowSeconds, indicator);
   return {
     course,
     seconds: sumSeconds(slots),
-    requests: sumTotals(slots),
+    requests: countWork(slots, indicator),
     requiredSeconds: 2 ** relapses * Math.max(minSeconds, pause, getUnlikelyPause(before)),
     requiredRequests: 2 ** relapses * (indicator.kind === 'requests' ? minRequests : 0),
   };
 }
+
+const countWork = (slots: readonly Measurement[], { checksPerSecond = 0 }: Indicator): number =>
+  Math.max(0, sumTotals(slots) - checksPerSecond * sumSeconds(slots));
 
 /**
  * Returns the seconds of a pause that a fault with these slots makes only once in {@link odds} times. If its `k` spells
@@ -89,6 +93,7 @@ export function getRemainingSeconds(run: Run): number {
   // The traffic since the fix says when enough requests will have arrived.
   const counted = course.after.filter(({ total }) => total !== undefined);
   const missing = requiredRequests - requests;
-  const trafficSeconds = missing > 0 ? (missing * Math.max(1, sumSeconds(counted))) / sumTotals(counted) : 0;
+  const trafficSeconds =
+    missing > 0 ? (missing * Math.max(1, sumSeconds(counted))) / countWork(counted, course.indicator) : 0;
   return Math.max(1, requiredSeconds - seconds, trafficSeconds);
 }

@@ -2,9 +2,9 @@
 
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import { defaultWatchSeconds } from '../../../contracts/config/settings.ts';
-import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Verification } from '../../../contracts/remediation/verification.ts';
 import { hasFixFailed, haveSymptomsEnded, isStillMeasured } from '../../../contracts/remediation/verification.ts';
+import { isOnAws, type Subject } from './context.ts';
 import { listCourses } from './course.ts';
 import { confirmationSeconds, maySoonRelapse } from './relapse.ts';
 import { slotSeconds } from './slots.ts';
@@ -44,14 +44,14 @@ export function getMinInterval(verification: Verification): number {
 }
 
 /** Returns the whole seconds from the latest check to the next. */
-export function getCheckInterval(plan: Plan, verification: Verification): number {
+export function getCheckInterval(subject: Subject, verification: Verification): number {
   if (haveSymptomsEnded(verification) && verification.reason !== 'other_fault')
-    return getWatchInterval(plan, verification);
-  const floor = Math.max(getMinInterval(verification), getSourceInterval(plan));
+    return getWatchInterval(subject, verification);
+  const floor = Math.max(getMinInterval(verification), getSourceInterval(subject));
   return Math.ceil(Math.max(floor, getUsefulInterval(verification)));
 }
 
-const getSourceInterval = ({ verification }: Plan): number => (verification.type === 'aws' ? cloudWatchSeconds : 0);
+const getSourceInterval = (subject: Subject): number => (isOnAws(subject) ? cloudWatchSeconds : 0);
 
 function getUsefulInterval(verification: Verification): number {
   const { rollout, reason, expectedSeconds = Infinity, recheckUntil, checkedAt, settings } = verification;
@@ -111,9 +111,9 @@ export function getWatchSeconds(verification: Verification): number {
 }
 
 /** Returns the whole seconds from the latest check of a watch to the next. */
-export function getWatchInterval(plan: Plan, verification: Verification): number {
+export function getWatchInterval(subject: Subject, verification: Verification): number {
   const { settings, elapsedSeconds, watchedFrom = elapsedSeconds } = verification;
-  const floor = Math.max(settings.checkIntervalSeconds, getSourceInterval(plan));
+  const floor = Math.max(settings.checkIntervalSeconds, getSourceInterval(subject));
   if (hasFixFailed(verification)) return Math.max(floor, backoff.maxSeconds);
   const seconds = elapsedSeconds - watchedFrom;
   const usual = seconds < watch.closeSeconds ? slotSeconds : Math.min(intervalSeconds.max, seconds * watch.share);

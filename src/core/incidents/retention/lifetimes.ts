@@ -100,6 +100,8 @@ export const lifetimes: Readonly<Record<keyof typeof schemas, Lifetime>> = {
   deploymentUsage: history,
   latestDeployments: single('namespace'),
   trackedProblems: history,
+  release: history,
+  releaseTask: { until: 'the change recorder has done it, or its history is deleted' },
   probeRun: { until: '`retentionDays` of the `probes` setting have passed' },
   enhancement: { until: 'its probe run is deleted' },
   scheduleState: { until: 'its manifest is deleted' },

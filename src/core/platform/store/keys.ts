@@ -145,6 +145,10 @@ export const keys = {
   latestDeployments: (tenant: string, cluster: string, namespace: string) =>
     buildKey(historyPartition(tenant, cluster), `DEPLOYED#${namespace}`),
   trackedProblems: (tenant: string, cluster: string) => buildKey(historyPartition(tenant, cluster), 'PROBLEMS'),
+  release: (tenant: string, cluster: string, id: string) =>
+    buildKey(historyPartition(tenant, cluster), `${prefixes.release}${id}`),
+  releaseTask: (tenant: string, cluster: string, type: string, id: string) =>
+    buildKey(historyPartition(tenant, cluster), `${prefixes.releaseTask}${type}#${id}`),
   circuit: (tenant: string, id: string) => buildKey(circuitPartition(tenant), `${prefixes.circuit}${id}`),
   quotaUse: (tenant: string, id: string) => buildKey(circuitPartition(tenant), `QUOTA#${id}`),
   regionTurns: (tenant: string, region: string) => buildKey(circuitPartition(tenant), `TURNS#REGION#${region}`),
@@ -287,6 +291,8 @@ export const prefixes = {
   readSlot: 'SLOT#',
   objectVersions: (namespace?: string) => (namespace === undefined ? 'VERSIONS#' : `VERSIONS#${namespace}#`),
   baseline: 'BASELINE#',
+  release: 'RELEASE#',
+  releaseTask: 'RELEASETASK#',
   change: (namespace: string) => `CHANGE#${namespace}#`,
   gap: (namespace: string) => `GAP#${namespace}#`,
   slackAccount: 'ACCOUNT#',
@@ -324,6 +330,7 @@ export const indexes = {
   reports: (tenant: string) => `${tenant}#REPORTS`,
   recordings: (tenant: string) => `${tenant}#RECORDINGS`,
   changes: (tenant: string, cluster: string) => `${tenant}#CHANGES#${cluster}`,
+  releases: (tenant: string, cluster: string) => `${tenant}#RELEASES#${cluster}`,
   gaps: (tenant: string, cluster: string) => `${tenant}#GAPS#${cluster}`,
 } as const;
 

@@ -50,6 +50,7 @@ import { LlmTriageResult, Reasoning } from '../../../contracts/llm/reasoning.ts'
 import { LlmTurns, QueuedReview } from '../../../contracts/llm/turns.ts';
 import { SentRequests } from '../../../contracts/probes/own-requests.ts';
 import { Enhancement, ProbeRunRecord, ScheduleState, StoredManifest } from '../../../contracts/probes/schedule.ts';
+import { ReleaseTask, StoredRelease } from '../../../contracts/releases/release.ts';
 import { Authorization } from '../../../contracts/remediation/authorization.ts';
 import { RecentExecutions } from '../../../contracts/remediation/policy.ts';
 import {
@@ -169,6 +170,11 @@ export const schemas = {
   deploymentUsage: defineSchema('DEPLOYMENTUSAGE', DeploymentUsage),
   latestDeployments: defineSchema('LATESTDEPLOYMENTS', LatestDeployments),
   trackedProblems: defineSchema('PROBLEMS', TrackedProblems),
+  release: defineSchema('RELEASE', StoredRelease, ({ tenant, cluster, id, at }) => ({
+    list: indexes.releases(tenant, cluster),
+    order: `${at}#${id}`,
+  })),
+  releaseTask: defineSchema('RELEASETASK', ReleaseTask),
   circuit: defineSchema('CIRCUIT', OpenCircuit),
   quotaUse: defineSchema('QUOTAUSE', QuotaUse),
   turns: defineSchema('TURNS', Turns, ({ usedOn }, key) => listByAge('TURNS', key, usedOn)),

@@ -11,7 +11,7 @@ import { isSameTarget } from '../../../evidence/format.ts';
 import { hasPlaceholder } from '../../../platform/common/redaction.ts';
 import { toAwsResource } from '../../aws/links.ts';
 import type { AwsComponent } from '../../graph/aws-component.ts';
-import type { ReleaseAssessment, ReleasedChange, ReleaseReport } from '../release.ts';
+import { findVerdict, type ReleaseAssessment, type ReleasedChange, type ReleaseReport } from '../release.ts';
 import { getRelease, getSetting, listStandingChanges, type StandingChange } from './changes.ts';
 import { compareWithEarlierRevision } from './controls.ts';
 import { listAwsFields, weighSetting } from './fields.ts';
@@ -33,6 +33,7 @@ export function listAwsChanges(component: AwsComponent, all: readonly AwsCompone
     exposure: 1,
     isTraceable: false,
     predecessors: compareWithEarlierRevision(component, change),
+    verdict: findVerdict([change], component.resource),
     needsManualUndo: !canBeUndone(component, change),
     fields: listAwsFields(component, change),
     findLoading: (onset) => findAwsLoading(component, change, onset),

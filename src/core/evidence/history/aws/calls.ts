@@ -27,7 +27,8 @@ export const eksClusterKind = 'AWS::EKS::Cluster';
 export const ownWrites = { kind: 'AWS::Mendgate::Writes', name: 'own' };
 
 /** Whether the object or the target of a change is a resource. */
-export const isAbout = (object: unknown, ref: AwsRef): boolean => formatAwsRef(object as AwsRef) === formatAwsRef(ref);
+export const isAbout = (object: unknown, ref: Change['object']): boolean =>
+  formatAwsRef(object as AwsRef) === formatAwsRef(ref);
 
 /** What resources use but the rules do not read, with the settings that name it. */
 export const usedTypes = [

@@ -17,7 +17,8 @@ import { loadItem } from '../../../platform/store/read.ts';
 import { deleteItem, type Stored, schemas, upsertItem } from '../../../platform/store/schemas.ts';
 import { maskSettings } from '../../aws/settings.ts';
 import { compareBaselines } from '../baseline.ts';
-import { createChangeItem, type HistoryRef } from '../list-changes.ts';
+import type { HistoryRef } from '../list-changes.ts';
+import { createDifferenceItems } from '../release-changes.ts';
 import type { AwsLocation } from './calls.ts';
 
 /** The history of one Region, and the access to it. `key` is the key of the pseudonyms. */
@@ -111,8 +112,8 @@ export async function compareRead(
   const common = { at: clock.now(), notBefore, object: { ...ref, ...context.location } };
   const changes = before ? describeChanges(common, before, after, key, description?.revisions) : [];
   const writes = [
-    ...changes.map((change, index) =>
-      createChangeItem(context, deriveId(ref.kind, formatEntryName(ref), readAt, index), change),
+    ...changes.flatMap((change, index) =>
+      createDifferenceItems(context, deriveId(ref.kind, formatEntryName(ref), readAt, index), change),
     ),
     ...(after ? [upsertItem(schemas.baseline, getKey(context, ref), stored, { ...after, readAt })] : []),
     ...(stored && !after ? [deleteItem(stored)] : []),

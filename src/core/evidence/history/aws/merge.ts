@@ -95,7 +95,11 @@ function addRevisions({ recorded, settings = {}, revisions = [] }: ChangeSources
             )
           : change,
       );
-      changes = [...others, ...withDiff({ at, type: 'updated', message: '', isRevision: true }, diff)];
+      const verdicts = changes.find(
+        (change) => change.verdicts && change.diff?.some(isRevised) && isSameTime(change),
+      )?.verdicts;
+      const revised = { at, type: 'updated', message: '', isRevision: true, ...(verdicts && { verdicts }) } as const;
+      changes = [...others, ...withDiff(revised, diff)];
     } else if (!changes.some((change) => isWithin(at, change, skewSeconds) && (change.diff?.some(isRevised) ?? true)))
       changes.push({ at, type: 'updated', message: 'it was updated' });
   }

@@ -26,9 +26,9 @@ import { isBad, roundTime, selectSince } from '../timeline.ts';
 import { isOutdated } from './kubernetes/jobs.ts';
 import {
   type Definition,
+  type FixRound,
   findIndicator,
   getEarlierPeriods,
-  type Round,
   recordPeriods,
   recordSample,
   type Sample,
@@ -55,19 +55,19 @@ const State = z.object({
 export const getQueryId = ({ fingerprint }: AlertRecord): string => `query ${fingerprint}`;
 
 /** Lists the alerts that a right fix resolves. That on a failed Job fires until the Job is deleted. */
-export const listResolvableAlerts = (round: Round): AlertRecord[] =>
+export const listResolvableAlerts = (round: FixRound): AlertRecord[] =>
   round.alerts.filter(
     ({ alert }) => sendsResolveEvent(alert) && round.isOwn(alert.resource) && !isOutdated(round, alert.resource),
   );
 
 /** Returns the ID of the indicator that evaluates an alert's own rule, if there is one. */
-export function findOwnQuery(round: Round, record: AlertRecord): string | undefined {
+export function findOwnQuery(round: FixRound, record: AlertRecord): string | undefined {
   const indicator = findIndicator(round, getQueryId(record));
   return State.safeParse(indicator?.state).data?.isOwnRule ? indicator?.id : undefined;
 }
 
 /** Measures the queries that showed an alert's violation at the diagnosis, and those that could not be run then. */
-export async function readAlertQueries(round: Round): Promise<Indicator[]> {
+export async function readAlertQueries(round: FixRound): Promise<Indicator[]> {
   const { ports, incident, now } = round;
   const records = listResolvableAlerts(round);
   if (records.length === 0) return [];
@@ -86,7 +86,7 @@ export async function readAlertQueries(round: Round): Promise<Indicator[]> {
 }
 
 async function readQuery(
-  round: Round,
+  round: FixRound,
   context: QueryContext,
   record: AlertRecord,
   recorded: AlertQuery,
@@ -151,7 +151,7 @@ async function readQuery(
  * whole window. It cannot confirm a recovery or show a failure, because a shorter window varies more than the rule allows.
  */
 async function hasViolationEnded(
-  round: Round,
+  round: FixRound,
   context: QueryContext,
   { alert }: AlertRecord,
   result: AlertQueryResult,
@@ -183,7 +183,7 @@ const toUnsettled = ({ rule }: AlertQueryResult): Sample => ({
  * `isSilent` is set if a lack of data is normal. The query then neither objects nor confirms.
  */
 async function measureQuery(
-  round: Round,
+  round: FixRound,
   context: QueryContext,
   record: AlertRecord,
   result: AlertQueryResult,
@@ -231,7 +231,7 @@ async function measureQuery(
 }
 
 /** Uses what the diagnosis has read, so that the time before the fix costs no query. */
-function measureBefore(round: Round, result: AlertQueryResult): Measurement[] {
+function measureBefore(round: FixRound, result: AlertQueryResult): Measurement[] {
   const { rule, series } = result;
   const [measure = { query: '' }] = rule.measures;
   // The plan's start is the reference, so that a later step of the clock does not move these.
@@ -243,7 +243,7 @@ function measureBefore(round: Round, result: AlertQueryResult): Measurement[] {
 }
 
 /** Each sample stands for one step. Its value is its distance from the threshold, which shows whether a backlog drains. */
-function measureReading(round: Round, reading: Reading): Measurement[] {
+function measureReading(round: FixRound, reading: Reading): Measurement[] {
   const {
     measure: { threshold },
     series,

@@ -10,7 +10,7 @@ import { getSourceTitle } from '../../../../views/alerts/sources.ts';
 import { formatDuration } from '../../../../views/common/time.ts';
 import { addMeasurements, isBad, selectBefore } from '../timeline.ts';
 import { findOwnQuery, getQueryId, listResolvableAlerts } from './alert-queries.ts';
-import { findIndicator, type Round, recordSample, type Sample } from './round.ts';
+import { type FixRound, findIndicator, recordSample, type Sample } from './round.ts';
 
 /** Firing alerts come first, so the others are good whenever these are. */
 const maxAlerts = 8;
@@ -18,7 +18,7 @@ const maxAlerts = 8;
 const maxCycleSeconds = 1800;
 
 /** Measures each alert. If the wait for alerts is turned off, one that fires is no indicator. */
-export async function readAlerts(round: Round): Promise<Indicator[]> {
+export async function readAlerts(round: FixRound): Promise<Indicator[]> {
   const isIgnored = ({ resolvedAt }: AlertRecord) => round.settings.alertResolveSeconds === 0 && !resolvedAt;
   const getRank = ({ measurements, outrankedBy }: Indicator) =>
     measurements.at(-1)?.is === 'good' ? 2 : Number(outrankedBy !== undefined);
@@ -29,7 +29,7 @@ export async function readAlerts(round: Round): Promise<Indicator[]> {
     .slice(0, maxAlerts);
 }
 
-function readAlert(round: Round, record: AlertRecord): Indicator | undefined {
+function readAlert(round: FixRound, record: AlertRecord): Indicator | undefined {
   const { alert, fingerprint, resolvedAt, noData } = record;
   const id = `alert ${fingerprint}`;
   const name = `the alert "${truncateText(alert.title, 120)}"`;
@@ -65,13 +65,13 @@ function readAlert(round: Round, record: AlertRecord): Indicator | undefined {
  * Whether an alert can confirm a recovery without its query. Only a CloudWatch alarm states its metrics, and whether it
  * had data. Any other alert also resolves when its data stops, so only its query can confirm.
  */
-const isWork = (round: Round, record: AlertRecord): boolean =>
+const isWork = (round: FixRound, record: AlertRecord): boolean =>
   measuresWork(record.alert.alarm?.metrics ?? []) &&
   (record.noData ?? record.resolvedWithoutData) === undefined &&
   findIndicator(round, getQueryId(record)) === undefined;
 
 /** A flapping alert also resolves without a fix, so it must stay resolved for longer than it has taken to fire again. */
-function measureAlert(round: Round, record: AlertRecord): Sample {
+function measureAlert(round: FixRound, record: AlertRecord): Sample {
   const { now, elapsedSeconds, rollout } = round;
   const { alert, noData, resolvedAt = noData?.since } = record;
   if (resolvedAt === undefined)
@@ -89,7 +89,7 @@ function measureAlert(round: Round, record: AlertRecord): Sample {
 }
 
 /** Returns the longest recent time from one firing of a flapping alert to the next, or 0 if it does not flap. */
-function getCycleSeconds({ incident }: Round, { returns = [] }: AlertRecord): number {
+function getCycleSeconds({ incident }: FixRound, { returns = [] }: AlertRecord): number {
   const cycles = returns.map(({ firedSeconds, resolvedSeconds }) => firedSeconds + resolvedSeconds);
   return incident.flapping ? Math.max(0, ...cycles.filter((seconds) => seconds <= maxCycleSeconds)) : 0;
 }

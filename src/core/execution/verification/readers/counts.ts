@@ -35,6 +35,7 @@ import {
   findBaseline,
   RouteBaseline,
   type RouteSlot,
+  selectCalmer,
 } from './route-counts.ts';
 import { type RouteGroup, recordAnswers, toRoute } from './routes.ts';
 import { measureSilentRoutes, recordTraffic } from './silent-routes.ts';
@@ -46,6 +47,7 @@ const maxDelaySeconds = 120;
 const usualSlotSeconds = 60;
 /** Common steps divide this time, so that the last slot before the fix ends with it. */
 const alignmentSeconds = 60;
+const hourSeconds = 3600;
 
 /** One metric of one source. The first of its indicators stores it. */
 const Counter = z.object({
@@ -146,7 +148,10 @@ async function readBefore(
   isNew: (counted: Counted) => boolean,
 ): Promise<Indicator[]> {
   const periods = getEarlierPeriods(round);
-  const period = { from: alignmentSeconds * Math.floor(periods.baseline.from / alignmentSeconds), to: 0 };
+  const period = {
+    from: alignmentSeconds * Math.floor(periods.baseline.from / alignmentSeconds),
+    to: periods.baseline.to,
+  };
   const [usual, before] = await Promise.all([
     count(round, workload, periods.usual, usualSlotSeconds),
     count(round, workload, period),
@@ -155,7 +160,12 @@ async function readBefore(
   // If only the usual time has requests, the source has gone stale or the workload is down.
   return (recent.length > 0 ? recent : usual).filter(isNew).flatMap((counted) => {
     const slots = findCounted(before, counted)?.slots ?? [];
-    const baseline = findBaseline(findCounted(usual, counted)?.slots ?? [], slots, workload.checks);
+    const earlier = findCounted(usual, counted)?.slots ?? [];
+    const baseline = findBaseline(
+      round.subject.release ? selectCalmer(earlier, slots) : earlier,
+      slots,
+      workload.checks,
+    );
     const counter = { source: counted.source, name: counted.name, baseline };
     const timed = failSlowAnswers(slots, baseline.slowSeconds);
     return toIndicators(round, workload, counter, slots, (group) =>
@@ -229,6 +239,10 @@ function toIndicators(
     const measurements = measure(group, previous?.measurements ?? []);
     if (index > 0 && sumTotals(measurements) === 0) return [];
     const stepSeconds = getStep(slots) ?? previous?.stepSeconds;
+    const includesChecks = round.subject.release !== undefined && slots.some(({ route }) => route === '');
+    const checksPerSecond = includesChecks
+      ? workload.checks.getMaxCount(hourSeconds) / hourSeconds
+      : previous?.checksPerSecond;
     return [
       {
         id,
@@ -240,6 +254,7 @@ function toIndicators(
         ...(group === 'failed' && { isWork: true }),
         // A slot counts from the last sample before it, which can be from before the fix took effect.
         ...(stepSeconds !== undefined && { stepSeconds, lagSeconds: stepSeconds }),
+        ...(checksPerSecond !== undefined && { checksPerSecond }),
         ...(index === 0 && { state: counter }),
         measurements,
       },

@@ -19,7 +19,7 @@ import type { CheckContext } from '../context.ts';
 import { getPlanScope } from './kubernetes/plan-scope.ts';
 import { listReplacements } from './kubernetes/restarts.ts';
 import { listAffected, listPlanObjects } from './kubernetes/subjects.ts';
-import { type Definition, findIndicator, inspect, type Round, recordSample } from './round.ts';
+import { type Definition, type FixRound, findIndicator, inspect, recordSample } from './round.ts';
 import { hasReadyPods, isChronic, listWatched } from './workloads.ts';
 
 const applicationLabels = ['app.kubernetes.io/instance', 'app.kubernetes.io/part-of'];
@@ -29,7 +29,7 @@ export type OtherOutageFinder = () => Promise<string | undefined>;
 
 /** Measures whether another fault remains. `known` describes one that has a plan in this incident. */
 export async function readOtherFaults(
-  round: Round,
+  round: FixRound,
   known: string | undefined,
   findOtherOutage: OtherOutageFinder | undefined,
 ): Promise<Indicator[]> {
@@ -54,7 +54,7 @@ export async function readOtherFaults(
  */
 export async function findOtherFixes(
   context: CheckContext,
-): Promise<Pick<Verification, 'otherFix'> & Pick<Round, 'isOwn'> & { otherFault: string | undefined }> {
+): Promise<Pick<Verification, 'otherFix'> & Pick<FixRound, 'isOwn'> & { otherFault: string | undefined }> {
   const { store } = context.ports;
   const { tenant, incident, remediation, plan, cluster } = context.proposal;
   const others = (
@@ -90,7 +90,7 @@ const isPartOf = ({ kind, namespace, name }: Resource, workload: Resource): bool
   (name === workload.name || (kind === 'Pod' && name.startsWith(`${workload.name}-`)));
 
 /** Finds a workload of the incident's application that has begun to fail recently, and that the plan is not for. */
-async function findRemainingFault(round: Round): Promise<Target | undefined> {
+async function findRemainingFault(round: FixRound): Promise<Target | undefined> {
   const { diagnosis } = round.incident;
   const watched = listWatched(round, 'affected');
   if (watched.length === 0) return undefined;

@@ -22,8 +22,8 @@ import {
   assertClockAfterStart,
   baselinePeriod,
   type Definition,
+  type FixRound,
   findIndicator,
-  type Round,
   recordSample,
   toElapsed,
 } from './round.ts';
@@ -46,7 +46,9 @@ const starvation = { afterSeconds: 60, maxWaitSeconds: 20 };
  * Whether users' requests or the team's own probe have shown the fault, and can confirm a recovery no later than these
  * requests could. Mendgate then neither sends nor counts its own.
  */
-function isMeasuredByOthers(evidence: Pick<Round, 'indicators' | 'rollout' | 'elapsedSeconds' | 'settings'>): boolean {
+function isMeasuredByOthers(
+  evidence: Pick<FixRound, 'indicators' | 'rollout' | 'elapsedSeconds' | 'settings'>,
+): boolean {
   const { settings } = evidence;
   // A check is a request of Mendgate's too, and an alert resolves late.
   const others = listCourses(evidence).filter(
@@ -67,7 +69,7 @@ function isMeasuredByOthers(evidence: Pick<Round, 'indicators' | 'rollout' | 'el
 
 /** Sends the requests that are due between two checks of a fix. */
 export async function sendRequestsBetweenChecks(
-  ports: Round['ports'],
+  ports: FixRound['ports'],
   { tenant, plan }: Proposal,
   verification: Verification,
 ): Promise<void> {
@@ -76,7 +78,7 @@ export async function sendRequestsBetweenChecks(
 }
 
 /** Sends the requests that are due, and measures those since ten minutes before the fix. */
-export async function readOwnRequests(round: Round): Promise<Indicator[]> {
+export async function readOwnRequests(round: FixRound): Promise<Indicator[]> {
   const { ports, proposal, now } = round;
   const { address, target: resource } = proposal.plan;
   if (address === undefined || round.isReplayed || isMeasuredByOthers(round)) return [];
@@ -138,7 +140,7 @@ const isTelling = ({ hasSucceeded }: State, batches: readonly RequestBatch[]): b
     !listLatestStatuses(batches).some((status) => status >= 400 && status < 500));
 
 /** Whether Mendgate's own requests show all that a probe would, so that the probe need not run. */
-export function coversProbe(round: Round, probe: Probe): boolean {
+export function coversProbe(round: FixRound, probe: Probe): boolean {
   const { address } = round.proposal.plan;
   if (address === undefined || toAddress(probe, 'probe')?.url !== address.url || 'contains' in probe) return false;
   const indicator = findIndicator(round, ownRequestsId);
@@ -157,7 +159,7 @@ const isAccepted = (address: RequestAddress, status: number): boolean =>
  * The measurements of batches that are about to expire stay as they are.
  */
 function measureBatches(
-  round: Round,
+  round: FixRound,
   address: RequestAddress,
   batches: readonly RequestBatch[],
   earlier: readonly Measurement[],
@@ -178,7 +180,7 @@ function getUsualMs(batches: readonly RequestBatch[]): number {
 
 /** Joins consecutive batches into slots. No slot spans the start of the plan, or the moment when it took effect. */
 function countSlots(
-  round: Round,
+  round: FixRound,
   batches: readonly RequestBatch[],
   hasFailed: (result: RequestResult) => boolean,
 ): RequestCount[] {

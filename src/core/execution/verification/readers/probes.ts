@@ -11,14 +11,14 @@ import { createProbeContext } from '../../../probes/run-probes.ts';
 import type { CheckContext } from '../context.ts';
 import { isKubeletPath } from './health-checks.ts';
 import { coversProbe, probeLagSeconds } from './own-requests.ts';
-import type { Round } from './round.ts';
+import type { FixRound } from './round.ts';
 import { recordState, type TargetReading, type TargetState } from './target-state.ts';
 
 /** A check must end well within the timeout of its workflow task. */
 const maxTimeoutSeconds = 30;
 
 /** Runs the probes of a plan that has no other targets. */
-export async function readPlanProbes(round: Round): Promise<TargetReading | undefined> {
+export async function readPlanProbes(round: FixRound): Promise<TargetReading | undefined> {
   const { verification, steps, target } = round.proposal.plan;
   if (verification.type !== 'probe') return undefined;
   // The plan's precondition has just run these probes.
@@ -44,7 +44,7 @@ export async function readPlanProbes(round: Round): Promise<TargetReading | unde
  * Runs the probes that the `probes.verify` setting lists for a plan's target, and those that the plan adds, unless
  * Mendgate's own requests cover them.
  */
-export async function readConfiguredProbes(round: Round): Promise<Indicator[]> {
+export async function readConfiguredProbes(round: FixRound): Promise<Indicator[]> {
   // A probe shows only the present.
   if (round.isReplayed) return [];
   const { target: resource, verification } = round.proposal.plan;
@@ -70,7 +70,7 @@ export async function readConfiguredProbes(round: Round): Promise<Indicator[]> {
 }
 
 /** Selects the probes that make a service work. A port, a name, a certificate or a container only shows that it could. */
-async function selectWorkProbes(probes: readonly Probe[], round: Round): Promise<Probe[]> {
+async function selectWorkProbes(probes: readonly Probe[], round: FixRound): Promise<Probe[]> {
   const work: Probe[] = [];
   for (const probe of probes)
     if (probe.type === 'command' || ('url' in probe && !(await isKubeletPath(round, probe.url)))) work.push(probe);

@@ -8,11 +8,11 @@ import { listWatched } from './workloads.ts';
 
 /** Returns the times of the recorded changes on the timeline, oldest first. */
 export async function readReleases(round: Round): Promise<number[]> {
-  const { ports, proposal, now } = round;
-  const { tenant, cluster } = proposal;
+  const { ports, subject, startedAt: to } = round;
+  const { tenant, cluster } = subject;
   if (cluster === undefined) return [];
   const workloads = listWatched(round, 'affected').map(({ object }) => object);
-  const query = { tenant, cluster, from: addSeconds(now, -baselinePeriod.maxSeconds), to: now };
+  const query = { tenant, cluster, from: addSeconds(to, -baselinePeriod.maxSeconds), to };
   const namespaces = [...new Set(workloads.map(({ namespace }) => namespace))];
   const histories = await Promise.all(namespaces.map((namespace) => listChanges(ports.store, { ...query, namespace })));
   const times = histories

@@ -9,14 +9,15 @@ import { shortenAround } from '../../../../text/excerpt.ts';
 import { findView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
-import type { CheckContext } from '../context.ts';
+import type { CheckContext, SubjectContext } from '../context.ts';
 import { addMeasurements, isConclusive, roundTime } from '../timeline.ts';
 
 type Recorded = 'settings' | 'baseline' | 'workloads' | 'indicators' | 'rollout' | 'startedAt' | 'elapsedSeconds';
 
 /** One round of measuring. `elapsedSeconds` is the present time. */
-export interface Round extends CheckContext, Pick<Verification, Recorded> {
-  incident: Incident;
+export interface Round extends SubjectContext, Pick<Verification, Recorded> {
+  /** A release has neither an incident nor alerts. */
+  incident?: Incident;
   alerts: readonly AlertRecord[];
   /** The name of the reader that is running. */
   reader: string;
@@ -30,6 +31,12 @@ export interface Round extends CheckContext, Pick<Verification, Recorded> {
   /** False for an object that another plan is for. */
   isOwn(resource: Resource | undefined): boolean;
 }
+
+/** A round that measures a fix. */
+export type FixRound = Omit<Round, 'ports'> & CheckContext & { incident: Incident };
+
+/** Whether a round measures a fix. */
+export const isFixRound = (round: Round): round is FixRound => round.proposal !== undefined;
 
 /** Returns all of a reader's indicators with their new measurements. One that it leaves out is no longer an indicator. */
 export type Reader = (round: Round) => Promise<Indicator[]>;
@@ -111,22 +118,22 @@ export function assertClockAfterStart({ now, startedAt }: Round): void {
 }
 
 /** Returns when the first alert started. */
-export function getIncidentStart({ alerts, proposal }: Round): Instant {
-  const [first = proposal.createdAt] = alerts.map(({ alert, receivedAt }) => alert.startedAt ?? receivedAt).sort();
+export function getIncidentStart({ alerts, subject }: Round): Instant {
+  const [first = subject.createdAt] = alerts.map(({ alert, receivedAt }) => alert.startedAt ?? receivedAt).sort();
   return first;
 }
 
 /** Returns the periods that show the state just before the fix, the start of the incident, and what is usual. */
 export function getEarlierPeriods(round: Round): Record<'baseline' | 'opening' | 'usual', Period> {
   const { leadSeconds, minSeconds, maxSeconds } = baselinePeriod;
-  const age = Math.max(0, Math.ceil(secondsBetween(getIncidentStart(round), round.startedAt)));
+  const { release } = round.subject;
+  const age = Math.max(0, Math.ceil(secondsBetween(release?.comparedWith ?? getIncidentStart(round), round.startedAt)));
+  const usual = { from: -age - usualPeriod.fromSeconds, to: -age - usualPeriod.toSeconds };
+  const beforeRelease = { from: -age - minSeconds, to: 0 - age };
+  if (release) return { baseline: beforeRelease, opening: beforeRelease, usual };
   const length = Math.min(maxSeconds, Math.max(minSeconds, age + leadSeconds));
   const start = Math.min(-length, -age - leadSeconds);
-  return {
-    baseline: { from: -length, to: 0 },
-    opening: { from: start, to: start + length },
-    usual: { from: -age - usualPeriod.fromSeconds, to: -age - usualPeriod.toSeconds },
-  };
+  return { baseline: { from: -length, to: 0 }, opening: { from: start, to: start + length }, usual };
 }
 
 /** Returns the time since the fix took effect that has yet to be measured, including that of reads that failed. */
@@ -145,7 +152,7 @@ export function splitPeriod({ from, to }: Period, seconds: number): Period[] {
 
 /** Runs a pure function on the state of a resource's namespace, which has no logs, and on its workload if it is one. */
 export const inspect = <T>(
-  { cluster }: CheckContext,
+  { cluster }: SubjectContext,
   resource: Resource,
   check: (state: ClusterState, view: WorkloadView | undefined) => T,
 ): Promise<T> =>

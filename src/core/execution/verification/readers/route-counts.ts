@@ -2,6 +2,7 @@
 import { sum } from 'simple-statistics';
 import * as z from 'zod';
 import type { RequestSlot } from '../../../platform/ports/evidence-sources.ts';
+import type { Count } from '../significance.ts';
 import { getSlowMilliseconds, getUsualShare, hasUnusualFailures, type RequestCount, usualQuantile } from '../slots.ts';
 import type { HealthChecks } from './health-checks.ts';
 import { findRoutes, getRouteGroup, maxRoutes, type RouteGroup, Routes } from './routes.ts';
@@ -39,6 +40,16 @@ const mergeSlots = (slots: readonly RequestCount[]): RequestCount[] =>
   [...Map.groupBy(slots, ({ to }) => to)]
     .map(([to, same]) => ({ from: same[0]?.from ?? to, to, ...add(same) }))
     .sort((a, b) => a.to - b.to);
+
+/**
+ * Selects the period that says what is usual for a release. No fault is known before a release, so that is the time just
+ * before it, unless fewer requests failed long before. The failures of an outage in either period must not become usual.
+ */
+export function selectCalmer(longBefore: readonly RouteSlot[], before: readonly RouteSlot[]): readonly RouteSlot[] {
+  const getShare = ({ total, failed }: Count) => (total < minTimedRequests ? Infinity : failed / total);
+  const earlierShare = getShare(add(longBefore));
+  return earlierShare < Infinity && earlierShare <= getShare(add(before)) ? longBefore : before;
+}
 
 /** Compares the time just before the fix with the usual one. */
 export function findBaseline(

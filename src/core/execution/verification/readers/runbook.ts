@@ -6,11 +6,11 @@ import type { Variables } from '../../../planning/runbooks/template.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
 import { loadVariables } from '../../operation-records.ts';
 import type { CheckContext } from '../context.ts';
-import { describeError, type Round } from './round.ts';
+import { describeError, type FixRound } from './round.ts';
 import { combineStates, recordState, type TargetReading, type TargetState } from './target-state.ts';
 
 /** Runs a runbook's own checks, which only read. They also run before its steps, to see whether they show the problem. */
-export async function readRunbookChecks(round: Round): Promise<TargetReading | undefined> {
+export async function readRunbookChecks(round: FixRound): Promise<TargetReading | undefined> {
   const { verification, target } = round.proposal.plan;
   if (verification.type !== 'runbook' || verification.checks.length === 0) return undefined;
   const variables = await loadVariables(round.ports.store, round.proposal);

@@ -122,7 +122,7 @@ export function recordState(round: Round, definition: Definition, state: TargetS
 
 /** Returns the share of the pods that have restarted, if the present may be only a pause between their crashes. */
 function getPausedShare(round: Round, { restarts = {}, steadySince }: Passed): number {
-  const { longestGapSeconds = 0 } = round.proposal.plan.verification;
+  const { longestGapSeconds = 0 } = round.subject.plan?.verification ?? {};
   if (steadySince === undefined || secondsBetween(steadySince, round.now) >= longestGapSeconds) return 0;
   const counts = Object.values(restarts);
   return counts.filter((count) => count > 0).length / Math.max(1, counts.length);

@@ -39,11 +39,11 @@ import {
 } from './growth.ts';
 import { findSignalGap, listLiveMetrics } from './metrics.ts';
 import {
+  type FixRound,
   findIndicator,
   getIncidentStart,
   inspect,
   listOwnIndicators,
-  type Round,
   recordSample,
   type Sample,
   toUnreadable,
@@ -64,20 +64,20 @@ const warmUpSeconds = 300;
 const subjects = { memory: 'the memory', full_volume: 'the usage', delayed_failure: 'the time without a failure' };
 
 /** Follows what the plan's objects had run out of. */
-export async function readUsage(round: Round): Promise<Indicator[]> {
+export async function readUsage(round: FixRound): Promise<Indicator[]> {
   const known = listOwnIndicators(round).flatMap(({ state }) => Risk.safeParse(state).data ?? []);
   const risks = round.isBeforeFix || findIndicator(round, round.reader) ? await listRisks(round) : known;
   const distinct = new Map(risks.map((risk) => [`${risk.type} ${toTargetKey(risk.object)}`, risk]));
   return Promise.all([...distinct].slice(0, maxRisks).map(([id, risk]) => readRisk(round, id, risk)));
 }
 
-const listRisks = (round: Round): Promise<Risk[]> =>
+const listRisks = (round: FixRound): Promise<Risk[]> =>
   expand(round, listPlannedResources(round), (cluster, resource) => [
     ...resolveWorkloads(cluster, resource).flatMap((view) => findRisks(cluster, view, round)),
     ...findFullVolume(cluster, resource),
   ]);
 
-async function readRisk(round: Round, id: string, previous: Risk): Promise<Indicator> {
+async function readRisk(round: FixRound, id: string, previous: Risk): Promise<Indicator> {
   const { object: resource, type } = previous;
   const name = `${subjects[type]} of ${formatResource(resource)}`;
   // Time that passes is no sign that a fix has helped, so a delayed failure is not bad before it.
@@ -93,7 +93,7 @@ async function readRisk(round: Round, id: string, previous: Risk): Promise<Indic
 }
 
 function measureRisk(
-  round: Round,
+  round: FixRound,
   risk: Risk,
   cluster: ClusterState,
   view: WorkloadView | undefined,
@@ -118,14 +118,14 @@ function measureRisk(
 }
 
 /** Returns for how long the plan's objects have been seen to be healthy. A restart empties what was filling. */
-function getStableSeconds({ indicators, rollout }: Round): number {
+function getStableSeconds({ indicators, rollout }: FixRound): number {
   const targets = indicators.filter(({ kind, relation }) => kind === 'availability' && relation === 'affected');
   const runs = targets.map(({ measurements }) => sumSeconds(selectLastRun(measurements, 'good')));
   return Math.min(rollout.waitedSeconds, ...runs);
 }
 
 /** Finds what a workload ran out of, and otherwise how long its failure took to appear. */
-function findRisks(cluster: ClusterState, view: WorkloadView, round: Round): Risk[] {
+function findRisks(cluster: ClusterState, view: WorkloadView, round: FixRound): Risk[] {
   const memory = findMemoryKill(cluster, view) ?? findMemoryGrowth(cluster, view, round.proposal.plan);
   const volumes = view.pods
     .flatMap(listPvcReferences)
@@ -198,7 +198,7 @@ function getAddedCapacity(plan: Plan): number | undefined {
  * A restart and a larger volume remove no cause, so a run that has ended within an hour may do so again, and a volume
  * fills again. The age of a pod that still runs is no such period. The watch after a recovery covers that case.
  */
-function getRecurrenceSeconds(view: WorkloadView, round: Round): number {
+function getRecurrenceSeconds(view: WorkloadView, round: FixRound): number {
   const { plan } = round.proposal;
   const { longestGapSeconds = 0 } = plan.verification;
   const pauseSeconds = recurrenceFactor * longestGapSeconds;

@@ -13,7 +13,7 @@ import { listPvcReferences } from '../../../evidence/cluster/storage/pvcs.ts';
 import { findView, isWorkloadPodName, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { toTarget } from '../../../evidence/finding.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
-import { findDependencyPath } from '../../../evidence/graph/dependency-path.ts';
+import { findDependencyPath, listCalledWorkloads } from '../../../evidence/graph/dependency-path.ts';
 import { isTelemetryError } from '../../../evidence/logs/pattern.ts';
 import {
   getServingObject,
@@ -24,12 +24,13 @@ import {
 import { parseServices } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { isSameObject } from '../../executors/kubernetes/client.ts';
+import type { MeasuredRelease, Subject } from '../context.ts';
 import { isStopped, listAffected, listPlanObjects } from './kubernetes/subjects.ts';
 import { isSince } from './kubernetes/workload.ts';
 import { inspect, type Round } from './round.ts';
 
 /** These limit the reads of each check, and the size of the stored record. */
-const limits = { namespaces: 3, resources: 50, affected: 8, neighbor: 2, control: 2 };
+const limits = { namespaces: 3, resources: 50, affected: 8, neighbor: 2, control: 2, dependencies: 4 };
 /** A change to one of these can reach every workload in its namespace. */
 const namespaceWideKinds: readonly string[] = ['NetworkPolicy', 'ResourceQuota', 'LimitRange'];
 /** A problem that began this long before an incident is not part of the same outage. */
@@ -44,9 +45,10 @@ export const listWatched = ({ workloads }: Round, ...relations: WatchedWorkload[
  * namespaces in which the diagnosis saw a new error are neighbors.
  */
 export async function selectWorkloads(round: Round): Promise<WatchedWorkload[]> {
-  const { plan } = round.proposal;
+  const { plan, release } = round.subject;
   const named = listNamedResources(round);
   if (named.length === 0) return [];
+  if (release) return selectForRelease(round, release);
   const reported = await expand(round, named, listInvolved);
   const others = await expand(round, selectResources(round, listAffected(plan)), resolveWorkloads);
   const callers = await expand(round, named, (cluster, resource) =>
@@ -75,22 +77,61 @@ export async function selectWorkloads(round: Round): Promise<WatchedWorkload[]> 
   return watched;
 }
 
+/**
+ * Only the released workload is affected, because its callers can fail for reasons of their own. What it calls is a
+ * control, and so is an unrelated workload that has not been released itself.
+ */
+async function selectForRelease(round: Round, { resource, others }: MeasuredRelease): Promise<WatchedWorkload[]> {
+  const affected = { object: resource, relation: 'affected' } as const;
+  if (round.isBeforeFix) return [affected];
+  const candidates = await listUnrelated(round);
+  const unchanged = await inspect(round, resource, (cluster) =>
+    candidates
+      .filter((workload) => !others.some((other) => isSameObject(other, workload)))
+      .filter(
+        (workload) =>
+          !findView(cluster, workload)?.pods.some(({ metadata }) =>
+            isSince(metadata.creationTimestamp, round.startedAt),
+          ),
+      ),
+  );
+  const controls = [
+    ...(await listCalled(round, resource)).slice(0, limits.dependencies),
+    ...unchanged.slice(0, limits.control),
+  ];
+  return [affected, ...controls.map((object) => ({ object, relation: 'control' }) as const)];
+}
+
+/** Lists the workloads in its namespace that a workload depends on, nearest first. */
+export const listCalled = (round: Round, workload: Resource): Promise<Resource[]> =>
+  inspect(round, workload, (cluster, view) => {
+    const found = new Set(view ? [getServingObject(cluster, view)] : []);
+    for (const caller of found) for (const callee of listCalledWorkloads(cluster, caller)) found.add(callee);
+    return dedupe([...found].map(toTarget)).filter(
+      (callee) => callee.namespace === workload.namespace && !isSameObject(callee, workload),
+    );
+  });
+
+/** Lists the objects that a plan names, or that which was released. */
+export const listChangedObjects = ({ plan, release }: Subject): Resource[] =>
+  plan ? listPlanObjects(plan) : [release.resource];
+
 /** Whether the pods of a workload have failed since long before the incident. */
-export const isChronic = ({ incident, now }: Round, view: WorkloadView): boolean =>
-  (getFailingSeconds(view, now) ?? 0) > maxLeadSeconds + secondsBetween(incident.openedAt, now);
+export const isChronic = ({ incident, startedAt, now }: Round, view: WorkloadView): boolean =>
+  (getFailingSeconds(view, now) ?? 0) > maxLeadSeconds + secondsBetween(incident?.openedAt ?? startedAt, now);
 
 /**
  * Lists the healthy workloads in the plan's namespace that can be controls. Neither the fault nor the fix may reach them:
  * they are not what the plan and the alerts are about, do not use it, and have no caller or dependency in common with it.
  */
 export async function listUnrelated(round: Round): Promise<Resource[]> {
-  const { plan } = round.proposal;
-  const objects = listPlanObjects(plan);
+  const { plan } = round.subject;
+  const objects = listChangedObjects(round.subject);
   if (objects.some(({ kind }) => namespaceWideKinds.includes(kind))) return [];
   const named = listNamedResources(round);
   return expand(round, named.slice(0, 1), (cluster, { namespace }) => {
     const withCallers = (view: WorkloadView) => [view, ...listUpstreamCallers(cluster, view)];
-    const reached = [...objects, ...listAffected(plan), ...named]
+    const reached = [...objects, ...(plan ? listAffected(plan) : []), ...named]
       .filter((item) => item.namespace === namespace)
       .flatMap((item) => [...listInvolved(cluster, item), ...toServingViews(cluster, listReaders(cluster, item))])
       .flatMap(withCallers)
@@ -107,7 +148,7 @@ export async function listUnrelated(round: Round): Promise<Resource[]> {
 /** Lists the new errors that the diagnosis saw in ready pods. They may be a second fault. */
 export async function listDiagnosedErrors(round: Round): Promise<ObservationOf<'log'>[]> {
   const errors: ObservationOf<'log'>[] = [];
-  for (const item of round.incident.diagnosis?.observations ?? []) {
+  for (const item of round.incident?.diagnosis?.observations ?? []) {
     if (item.type !== 'log') continue;
     const { resource, age, severity, isOngoing, example, lastAt } = item;
     if (age !== 'new' || severity !== 'error' || !isOngoing || !resource.namespace || isTelemetryError(example))
@@ -122,10 +163,10 @@ export async function listDiagnosedErrors(round: Round): Promise<ObservationOf<'
 
 /** Lists the namespaced objects of a plan that keep running. */
 export function listPlannedResources(round: Round): Resource[] {
-  const { plan } = round.proposal;
+  const { plan } = round.subject;
   return selectResources(
     round,
-    listPlanObjects(plan).filter((object) => !isStopped(plan, object)),
+    listChangedObjects(round.subject).filter((object) => !(plan && isStopped(plan, object))),
   );
 }
 
@@ -140,8 +181,8 @@ export const listNamedResources = (round: Round): Resource[] =>
   ]);
 
 /** Selects the namespaced objects that are within the limits. */
-function selectResources({ proposal }: Round, resources: readonly Resource[]): Resource[] {
-  if (proposal.cluster === undefined) return [];
+function selectResources({ subject }: Round, resources: readonly Resource[]): Resource[] {
+  if (subject.cluster === undefined) return [];
   const namespaced = resources.filter((item) => item.namespace !== undefined && !isAwsResource(item));
   const groups = [...Map.groupBy(namespaced, ({ namespace }) => namespace).values()];
   return dedupe(groups.slice(0, limits.namespaces).flat()).slice(0, limits.resources);

@@ -5,6 +5,7 @@ import { formatQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
 import { formatObjectRef } from '../../../../contracts/kubernetes/core.ts';
 import { formatCount, truncateText } from '../../../../text/text.ts';
 import { describeFieldDiff, formatFieldPath, summarizeDiff } from '../../../../views/changes/change.ts';
+import { listChangeVerdicts } from '../../../../views/releases/verdict.ts';
 import { isFromLastApplied } from '../../../diagnosis/collect/last-applied.ts';
 import { compareStrings } from '../../../evidence/state/cluster-state.ts';
 import { deriveId } from '../../../platform/store/hash.ts';
@@ -155,7 +156,7 @@ export function renderBriefly(changes: readonly Change[]): string[] {
 }
 
 function formatHeading(change: Change): string {
-  const { at, object, type, by, message, fields, diff, revision, wasHealthy } = change;
+  const { at, object, type, by, message, fields, diff, revision, wasHealthy, verdicts } = change;
   const details = [
     diff?.length ? type : message || type,
     !diff?.length &&
@@ -164,6 +165,7 @@ function formatHeading(change: Change): string {
     by && `by ${by}`,
     revision?.replace(/\b([\da-f]{12})[\da-f]{28}\b/, '$1'),
     wasHealthy !== undefined && (wasHealthy ? 'healthy before' : 'already unhealthy before'),
+    ...listChangeVerdicts(verdicts),
   ].filter(Boolean);
   return `${getChangeId(change)} ${at} ${formatObjectRef(object)}: ${details.join(', ')}`;
 }

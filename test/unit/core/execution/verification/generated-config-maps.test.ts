@@ -8,7 +8,7 @@ import {
   capturePlanBaseline,
   readKubernetesTargets,
 } from '../../../../../src/core/execution/verification/readers/kubernetes/targets.ts';
-import type { Round } from '../../../../../src/core/execution/verification/readers/round.ts';
+import type { FixRound } from '../../../../../src/core/execution/verification/readers/round.ts';
 import { buildTemplatePlan } from '../../../../support/builders/measured-fix.ts';
 import { at, buildTarget, ranAt, record, shop } from './fixtures.ts';
 
@@ -19,7 +19,7 @@ const buildConfigMap = (name: string) => ({
 });
 
 /** Builds a round of measurements in a healthy namespace that has these ConfigMaps. */
-function buildRound(plan: Plan, seconds: number, configMaps: readonly string[]): Round {
+function buildRound(plan: Plan, seconds: number, configMaps: readonly string[]): FixRound {
   const state = record(shop(), seconds);
   const objects = configMaps.map(buildConfigMap);
   state.reads.push({
@@ -29,6 +29,7 @@ function buildRound(plan: Plan, seconds: number, configMaps: readonly string[]):
   const evaluate = async <T>(_scope: unknown, check: (cluster: ClusterState) => T) => check(createClusterState(state));
   return {
     ports: {},
+    subject: { cluster: 'test', plan },
     proposal: { cluster: 'test', plan },
     cluster: { evaluate, hasReadAllLogs: () => false },
     incident: {},
@@ -39,7 +40,7 @@ function buildRound(plan: Plan, seconds: number, configMaps: readonly string[]):
     now: at(seconds),
     elapsedSeconds: seconds,
     isOwn: () => true,
-  } as unknown as Round;
+  } as unknown as FixRound;
 }
 
 const generated = 'settings-6ct58987ht';

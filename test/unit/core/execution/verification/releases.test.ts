@@ -7,16 +7,16 @@ import { createModelStore } from '../../../../support/port-contracts/store/model
 
 test('only recent changes of the affected workloads count as releases, oldest first', async () => {
   const now = '2026-03-01T08:00:00.000Z';
-  const proposal = { tenant: 'default', cluster: 'prod' };
+  const subject = { tenant: 'default', cluster: 'prod' };
   const toObject = (name: string) => ({ kind: 'Deployment', namespace: 'shop', name });
   const change = (name: string, seconds: number) =>
-    createChangeItem(proposal, name, { at: addSeconds(now, seconds), object: toObject(name), message: 'updated' });
+    createChangeItem(subject, name, { at: addSeconds(now, seconds), object: toObject(name), message: 'updated' });
   const store = createModelStore();
   await store.write([change('cart', -30), change('cart', -200), change('cart', -3000), change('search', -100)]);
   const workloads = [
     { object: toObject('cart'), relation: 'affected' },
     { object: toObject('search'), relation: 'control' },
   ];
-  const round = { ports: { store }, proposal, now, elapsedSeconds: 0, workloads } as unknown as Round;
+  const round = { ports: { store }, subject, now, startedAt: now, elapsedSeconds: 0, workloads } as unknown as Round;
   expect(await readReleases(round)).toEqual([-200, -30]);
 });

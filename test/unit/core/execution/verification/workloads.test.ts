@@ -8,7 +8,7 @@ import type { RevalidationResult } from '../../../../../src/core/diagnosis/reval
 import { createClusterState } from '../../../../../src/core/evidence/state/cluster-state.ts';
 import { recordCause } from '../../../../../src/core/execution/verification/readers/kubernetes/cause.ts';
 import { checkWorkload } from '../../../../../src/core/execution/verification/readers/kubernetes/workload.ts';
-import type { Round } from '../../../../../src/core/execution/verification/readers/round.ts';
+import type { FixRound } from '../../../../../src/core/execution/verification/readers/round.ts';
 import { getMinInterval } from '../../../../../src/core/execution/verification/schedule.ts';
 import { buildTemplatePlan, recoverySettings as settings } from '../../../../support/builders/measured-fix.ts';
 import {
@@ -186,7 +186,7 @@ test.each<[RevalidationResult, string, string]>([
   const plan = buildTemplatePlan(object, {
     preconditions: [{ analyzer: cause, version: 1, object, cause, facts: {} }],
   });
-  const round = { proposal: { plan }, indicators: [], elapsedSeconds: 70 } as unknown as Round;
+  const round = { proposal: { plan }, indicators: [], elapsedSeconds: 70 } as unknown as FixRound;
   const indicators = await recordCause(round, [{ object, state: { is: 'passed' }, unresolved }]);
   expect(indicators).toMatchObject([{ relation: 'affected', measurements: [{ is, message }] }]);
 });

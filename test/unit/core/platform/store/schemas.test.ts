@@ -189,6 +189,15 @@ async function collectHistoryItems(): Promise<Item[]> {
       contributors: [],
     }),
     createItem(schemas.trackedProblems, keys.trackedProblems('default', 'prod'), { items: [] }),
+    createItem(schemas.releaseTask, keys.releaseTask('default', 'prod', 'lease', ''), {
+      type: 'lease',
+      until: ports.clock.now(),
+    }),
+    createItem(schemas.release, keys.release('default', 'prod', 'id'), {
+      ...{ tenant: 'default', cluster: 'prod', id: 'id', resource: { kind: 'Deployment', name: 'cart' } },
+      ...{ at: ports.clock.now(), startedAt: ports.clock.now(), comparedWith: ports.clock.now() },
+      ...{ changes: [], earlierChanges: [], rollsOut: true, verdict: 'pending' as const },
+    }),
     createItem(schemas.latestDeployments, keys.latestDeployments('default', 'prod', 'shop'), { items: [] }),
     createItem(schemas.deploymentUsage, keys.deploymentUsage('default', 'prod'), {
       day: '2026-03-01',

@@ -13,13 +13,14 @@ import { formatAwsRef } from '../../../../../views/aws/resources.ts';
 import { hasBacklog } from '../../../../evidence/aws/queues.ts';
 import { type AwsView, findAwsView, isViewOf, listRelated } from '../../../../evidence/aws/view.ts';
 import { getUpperMedian } from '../../../../platform/common/median.ts';
-import { listPlanResources } from '../../context.ts';
+import { isOnAws, listPlanResources } from '../../context.ts';
 import { getUsualShare, measureRequests, minFailures, type RequestCount } from '../../slots.ts';
 import { addMeasurements, isBad, isConclusive, roundTime, selectBefore } from '../../timeline.ts';
 import {
   assertClockAfterStart,
   type Definition,
   findIndicator,
+  getEarlierPeriods,
   getIncidentStart,
   getUnreadPeriod,
   listOwnIndicators,
@@ -52,11 +53,11 @@ type State = z.infer<typeof State>;
 
 /** Measures the resources that a plan changes, those that must recover, and the target groups of their services. */
 export async function readAwsSignals(round: Round): Promise<Indicator[]> {
-  const { plan } = round.proposal;
-  if (plan.verification.type !== 'aws') return [];
+  const { plan, release } = round.subject;
+  if (!isOnAws(round.subject)) return [];
   assertClockAfterStart(round);
   const record = await round.readAwsState();
-  const named = listPlanResources(plan);
+  const named = plan ? listPlanResources(plan) : [release.resource];
   const groups = named.flatMap((resource) => {
     const view = findAwsView(record, resource);
     return isViewOf(view, 'service')
@@ -71,7 +72,7 @@ export async function readAwsSignals(round: Round): Promise<Indicator[]> {
   const resources = new Map([...named, ...known, ...groups].map((resource) => [formatAwsRef(resource), resource]));
   return [...resources.values()]
     .slice(0, maxResources)
-    .flatMap((resource) => [readRequests(round, record, resource), readBacklog(round, record, resource)])
+    .flatMap((resource) => [readRequests(round, record, resource), plan && readBacklog(round, record, resource)])
     .filter((indicator) => indicator !== undefined);
 }
 
@@ -114,14 +115,15 @@ function readRequests(round: Round, record: ClusterStateRecord, resource: Resour
   const isImpossible = counts.some(({ total, failed }) => !Number.isFinite(total) || failed < 0);
   const gap = isImpossible ? 'they have impossible values' : findMetricsGap(record, resource);
   if (gap !== undefined) return recordSample(round, definition, toUnreadable(gap, `the metrics of ${label}`));
-  const { plan } = round.proposal;
+  const { plan, release } = round.subject;
   // The time of an undo is that of the fix, and what came just before that was the fault.
-  const changedAt = plan.action.id === undoActionId ? undefined : parseInstant(plan.action.params.at);
-  const brokenAt = toElapsed(round, changedAt ?? getIncidentStart(round));
+  const changedAt = plan?.action.id === undoActionId ? undefined : parseInstant(plan?.action.params.at);
+  const brokenAt = toElapsed(round, release?.comparedWith ?? changedAt ?? getIncidentStart(round));
   const timeoutSeconds = isViewOf(view, 'function') ? view.state.timeoutSeconds : 0;
   const state = State.safeParse(previous?.state).data ?? { ...findNorm(counts, brokenAt), timeoutSeconds };
   // Only a plan that restores a state says that its target must be in use. A dead-letter queue, for example, is idle.
-  const mustWork = restoresAwsState(plan) && (label === formatAwsRef(plan.target) || state.wasActive);
+  const mustWork =
+    plan !== undefined && restoresAwsState(plan) && (label === formatAwsRef(plan.target) || state.wasActive);
   // A target group counts no requests while its service has no task, whichever plan repairs that.
   const hadNoTasks =
     isViewOf(view, 'targetGroup') &&
@@ -129,13 +131,14 @@ function readRequests(round: Round, record: ClusterStateRecord, resource: Resour
   const stopMessage = `${label} had no ${role}`;
   const isSilenceBad = (mustWork || hadNoTasks) && state.wasActive;
 
-  const timeline = measureBefore(previous?.measurements ?? [], counts, {
-    state,
-    brokenAt,
-    hadNoTasks,
-    isSilenceBad,
-    stopMessage,
-  });
+  const { baseline } = getEarlierPeriods(round);
+  const timeline = release
+    ? measureRequests(
+        [],
+        counts.filter(({ from, to }) => from >= baseline.from - periodSeconds && to <= baseline.to),
+        state,
+      )
+    : measureBefore(previous?.measurements ?? [], counts, { state, brokenAt, hadNoTasks, isSilenceBad, stopMessage });
   // An invocation is reported when it ends, so a raised timeout hides for that long those that still hang.
   const hiddenSeconds = timeoutSeconds > Math.max(periodSeconds, state.timeoutSeconds) ? timeoutSeconds : 0;
   const { elapsedSeconds, rollout } = round;

@@ -12,7 +12,7 @@ import { isSteady } from '../../../../diagnosis/causes/aws/ecs.ts';
 import { getAwsCause } from '../../../../diagnosis/causes/aws/registry.ts';
 import { type AwsView, findAwsView, findRecent, isViewOf, listRelated } from '../../../../evidence/aws/view.ts';
 import { listPlanResources } from '../../context.ts';
-import { type Definition, type Round, recordSample, toUnreadable } from '../round.ts';
+import { type Definition, type FixRound, type Round, recordSample, toUnreadable } from '../round.ts';
 import { combineStates, recordState, type TargetReading, type TargetState } from '../target-state.ts';
 
 /** Instances must start and then report two datapoints, which basic monitoring publishes every five minutes. */
@@ -41,7 +41,7 @@ export const restoresAwsState = ({ action }: Plan): boolean =>
   isRevertAction(action.id) || action.id === 'lambda.roll-back-alias';
 
 /** Reads whether the changed resources have settled, and whether the rule of the finding sees a recovery. */
-export async function readAwsTargets(round: Round): Promise<TargetReading | undefined> {
+export async function readAwsTargets(round: FixRound): Promise<TargetReading | undefined> {
   const { plan } = round.proposal;
   if (plan.verification.type !== 'aws') return undefined;
   const record = await round.readAwsState();
@@ -65,17 +65,19 @@ export async function readAwsTargets(round: Round): Promise<TargetReading | unde
   };
 }
 
-function readResource(
-  { proposal, startedAt, isBeforeFix }: Round,
+/** Reads whether a resource has settled since it was changed. */
+export function readResource(
+  { subject: { plan }, startedAt, isBeforeFix }: Round,
   record: ClusterStateRecord,
   resource: Resource,
 ): TargetState {
   const [view, label] = [findAwsView(record, resource, startedAt), formatAwsRef(resource)];
   if (view === undefined) return { is: 'unknown', message: describeAwsGap(record) ?? `${label} was not read` };
   // A service without tasks is otherwise never steady.
-  if (!isBeforeFix && isViewOf(view, 'service') && stopsService(proposal.plan, resource))
+  if (!isBeforeFix && isViewOf(view, 'service') && plan && stopsService(plan, resource))
     return view.state.running === 0 ? { is: 'passed' } : waitFor(view, label);
-  const replacesTasks = restoresAwsState(proposal.plan) || findNewDeployment(view, startedAt)?.createdAt !== undefined;
+  const replacesTasks =
+    plan === undefined || restoresAwsState(plan) || findNewDeployment(view, startedAt)?.createdAt !== undefined;
   // Tasks can fail on the way to a healthy deployment. Each further failure starts the window again.
   if (replacesTasks && isSettled(view))
     return { is: 'passed', restarts: { [label]: findNewDeployment(view, startedAt)?.failed ?? 0 } };
@@ -101,7 +103,7 @@ const waitFor = (view: AwsView, label: string): TargetState => ({
 });
 
 /** No rule says what a revert, a runbook or an LLM's fix must achieve. The metrics and the alerts do. */
-function readCause(round: Round, record: ClusterStateRecord): Indicator | undefined {
+function readCause(round: FixRound, record: ClusterStateRecord): Indicator | undefined {
   const { plan } = round.proposal;
   const [precondition] = plan.preconditions;
   const rule = precondition && getAwsCause(precondition.analyzer);

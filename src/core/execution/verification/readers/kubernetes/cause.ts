@@ -19,7 +19,7 @@ import { isSameObject } from '../../../executors/kubernetes/client.ts';
 import { createCheckContext } from '../../context.ts';
 import { isBad } from '../../timeline.ts';
 import { watchesCitedError } from '../logs/logs.ts';
-import { type Definition, inspect, type Round, recordSample, type Sample } from '../round.ts';
+import { type Definition, type FixRound, inspect, recordSample, type Sample } from '../round.ts';
 import type { TargetState } from '../target-state.ts';
 import { findSucceedingRequests } from '../work.ts';
 import { hasReadyPods } from '../workloads.ts';
@@ -31,7 +31,7 @@ const maxLogSeconds = 300;
 
 /** Runs the rules again for one object. Returns undefined if they find it healthy. */
 export function findUnresolved(
-  round: Round,
+  round: FixRound,
   clusterState: ClusterState,
   target: Target,
 ): RevalidationResult | undefined {
@@ -62,7 +62,7 @@ const listFindings = ({ preconditions }: Plan) =>
  * @param objects - The objects that must be healthy, with what {@link findUnresolved} has returned for each.
  */
 export async function recordCause(
-  round: Round,
+  round: FixRound,
   objects: readonly { object: Target; state: TargetState; unresolved: RevalidationResult | undefined }[],
 ): Promise<Indicator[]> {
   const { plan } = round.proposal;
@@ -98,7 +98,7 @@ export async function recordCause(
 }
 
 /** A finding on healthy pods rests on their logs or metrics, so it disappears with them, whether or not new pods work. */
-async function areWorkloadsHealthy(round: Round): Promise<boolean> {
+async function areWorkloadsHealthy(round: FixRound): Promise<boolean> {
   const { plan } = round.proposal;
   for (const object of listPlanObjects(plan).filter((item) => !isStopped(plan, item))) {
     const view = await inspect(round, object, (_, found) => found);
@@ -108,7 +108,7 @@ async function areWorkloadsHealthy(round: Round): Promise<boolean> {
 }
 
 /** Errors from before the fix would keep a finding alive. Their own indicator knows how long they must stay away. */
-function findInRecentLogs(round: Round, objects: readonly Target[]): Promise<RevalidationResult | undefined> {
+function findInRecentLogs(round: FixRound, objects: readonly Target[]): Promise<RevalidationResult | undefined> {
   const { ports, proposal, now, startedAt, elapsedSeconds, rollout } = round;
   const seconds = Math.min(maxLogSeconds, (elapsedSeconds - (rollout.effectAt ?? elapsedSeconds)) / 2);
   const recent = createCheckContext(ports, proposal, now, startedAt, { sinceSeconds: Math.max(1, Math.ceil(seconds)) });
@@ -127,10 +127,10 @@ function toSample(result: RevalidationResult | undefined): Sample {
   return { is: 'pending', message: result.message };
 }
 
-type SubjectContext = Round & { clusterState: ClusterState };
+type ObjectRound = FixRound & { clusterState: ClusterState };
 
 /** A revert that restarts one workload has missed the cause if its pods still fail. Several may wait for each other. */
-function checkReverted(target: Target, { proposal: { plan }, clusterState }: SubjectContext): RevalidationResult[] {
+function checkReverted(target: Target, { proposal: { plan }, clusterState }: ObjectRound): RevalidationResult[] {
   const restarted = listPlanObjects(plan).filter((object) => createsRevision(plan, object));
   if (!includesRevert(plan.action) || !restarted.every((object) => isSameObject(object, target))) return [];
   const found = findObject(clusterState, target);
@@ -141,7 +141,7 @@ function checkReverted(target: Target, { proposal: { plan }, clusterState }: Sub
 }
 
 /** An LLM's fix has missed the cause if the pods of a workload that it is for still fail. */
-function checkLlmFix(target: Target, { proposal: { plan }, clusterState }: SubjectContext): RevalidationResult[] {
+function checkLlmFix(target: Target, { proposal: { plan }, clusterState }: ObjectRound): RevalidationResult[] {
   const isFromLlm = plan.preconditions.some((precondition) => getOrigin(precondition) === 'llm');
   const message = isFromLlm ? findPodFailure(clusterState, target) : undefined;
   return message === undefined ? [] : [{ is: 'changed', message }];

@@ -15,9 +15,9 @@ import { isSameObject } from '../../../executors/kubernetes/client.ts';
 import { isBad, isConclusive, selectBefore } from '../../timeline.ts';
 import {
   type Definition,
+  type FixRound,
   findIndicator,
   inspect,
-  type Round,
   recordSample,
   type Sample,
   toUnreadable,
@@ -69,10 +69,10 @@ export function captureBatch(plan: Plan, cluster: ClusterState, objects: readonl
 const BatchBaseline = z.object({ batch: Batch });
 
 const getId = (series: Target): string => `runs ${toTargetKey(series)}`;
-const getBatch = ({ baseline }: Round): Batch | undefined => BatchBaseline.safeParse(baseline).data?.batch;
+const getBatch = ({ baseline }: FixRound): Batch | undefined => BatchBaseline.safeParse(baseline).data?.batch;
 
 /** Whether an object's status, findings and alerts are about a run that had failed before the fix. */
-export const isOutdated = (round: Round, resource: Resource | undefined): boolean =>
+export const isOutdated = (round: FixRound, resource: Resource | undefined): boolean =>
   resource !== undefined && (getBatch(round)?.outdated ?? []).some((item) => isSameObject(item, resource));
 
 /** Lists the runs of a CronJob, or a Job and those that the plan creates in its place, oldest first. */
@@ -85,7 +85,7 @@ function listRuns(plan: Plan, cluster: ClusterState, series: Target): KubeObject
 }
 
 /** Measures each failing CronJob or Job by its latest run since the fix. */
-export async function readJobs(round: Round): Promise<Indicator[]> {
+export async function readJobs(round: FixRound): Promise<Indicator[]> {
   const indicators: Indicator[] = [];
   const otherWork = round.indicators.find(
     ({ isWork, reader, measurements }) => isWork && reader !== round.reader && selectBefore(measurements).some(isBad),
@@ -108,7 +108,7 @@ export async function readJobs(round: Round): Promise<Indicator[]> {
 }
 
 /** Returns undefined for a Job that has failed for good, if nothing runs in its place. */
-function measureRuns(round: Round, cluster: ClusterState, series: Target): Sample | undefined {
+function measureRuns(round: FixRound, cluster: ClusterState, series: Target): Sample | undefined {
   const all = listRuns(round.proposal.plan, cluster, series);
   if (!Array.isArray(all)) return toUnreadable(all.reason);
   const isNew = (job: KubeObject) => isSince(job.metadata.creationTimestamp, round.startedAt);

@@ -10,8 +10,7 @@ import { parseEvents, parsePods } from '../../../../evidence/state/parse.ts';
 import { requireCluster } from '../../../../platform/access/tenancy/clusters.ts';
 import { isVisibleToProject } from '../../../../platform/access/tenancy/projects.ts';
 import { findIndicator, listOwnIndicators, type Round, recordPeriods, toElapsed } from '../round.ts';
-import { expand, listWatched, resolveWorkloads } from '../workloads.ts';
-import { listPlanObjects } from './subjects.ts';
+import { expand, listChangedObjects, listWatched, resolveWorkloads } from '../workloads.ts';
 
 const systemNamespace = 'kube-system';
 /** Limits the size of the stored record. */
@@ -46,7 +45,7 @@ export async function readNodes(round: Round): Promise<Indicator[]> {
 /** Lists the nodes on which affected pods run or ran. There are none if the plan or the fault can reach system pods. */
 async function listNodes(round: Round): Promise<string[]> {
   const affected = listWatched(round, 'affected').map(({ object }) => object);
-  const involved = [...affected, ...listPlanObjects(round.proposal.plan)];
+  const involved = [...affected, ...listChangedObjects(round.subject)];
   if (involved.some(({ namespace }) => namespace === undefined || namespace === systemNamespace)) return [];
   const present = await expand(round, affected, (cluster, resource) =>
     resolveWorkloads(cluster, resource)
@@ -63,10 +62,10 @@ async function listNodes(round: Round): Promise<string[]> {
  * and times may be recorded.
  */
 async function readSystemState(round: Round): Promise<SystemState | undefined> {
-  const { ports, proposal } = round;
-  const name = requireCluster(proposal);
-  if (!(await isVisibleToProject(ports.store, proposal, name)(systemNamespace))) return undefined;
-  const cluster = await ports.clusters.open(name, 'reader', { session: proposal.id });
+  const { ports, subject } = round;
+  const name = requireCluster(subject);
+  if (!(await isVisibleToProject(ports.store, subject, name)(systemNamespace))) return undefined;
+  const cluster = await ports.clusters.open(name, 'reader', { session: subject.id });
   const list = (kind: 'Pod' | 'Event') => cluster.list(kind, systemNamespace, { omitManagedFields: true });
   try {
     const [pods, events] = await Promise.all([list('Pod'), list('Event')]);

@@ -24,7 +24,7 @@ import { asRecord } from '../../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../../evidence/types.ts';
 import { formatName, isSameObject } from '../../../executors/kubernetes/client.ts';
 import { addMeasurements } from '../../timeline.ts';
-import { type Definition, findIndicator, type Round } from '../round.ts';
+import { type Definition, type FixRound, findIndicator } from '../round.ts';
 import { combineStates, recordState, type TargetReading, type TargetState } from '../target-state.ts';
 import {
   expand,
@@ -98,7 +98,7 @@ export const changesCluster = ({ verification: { type }, steps }: Plan): boolean
  *
  * @throws MendgateError if they cannot be read.
  */
-export async function capturePlanBaseline(round: Round): Promise<Json> {
+export async function capturePlanBaseline(round: FixRound): Promise<Json> {
   const { plan } = round.proposal;
   if (!changesCluster(plan)) return null;
   const reported = await expand(round, listNamedResources(round), (cluster, resource) =>
@@ -171,7 +171,7 @@ function captureSubject(plan: Plan, clusterState: ClusterState, object: Target):
 }
 
 /** Reads the plan's objects, its findings and their neighbors. */
-export async function readKubernetesTargets(round: Round): Promise<TargetReading | undefined> {
+export async function readKubernetesTargets(round: FixRound): Promise<TargetReading | undefined> {
   const { plan } = round.proposal;
   if (!changesCluster(plan)) return undefined;
   const { subjects, neighbors, unrelated, usage: before, needsAllLogs } = PlanBaseline.parse(round.baseline);
@@ -202,7 +202,7 @@ export async function readKubernetesTargets(round: Round): Promise<TargetReading
 }
 
 /** The unrelated workloads are among the neighbors too, so they have an indicator of their own only once one has failed. */
-function recordControl(round: Round, state: TargetState): Indicator[] {
+function recordControl(round: FixRound, state: TargetState): Indicator[] {
   const id = 'unrelated workloads';
   if (state.is !== 'waiting' && findIndicator(round, id) === undefined) return [];
   const name = `the unrelated workloads in ${round.proposal.plan.target.namespace}`;
@@ -216,7 +216,7 @@ interface SubjectReading {
   unresolved: RevalidationResult | undefined;
 }
 
-function recordSubjects(round: Round, readings: readonly SubjectReading[]): Indicator[] {
+function recordSubjects(round: FixRound, readings: readonly SubjectReading[]): Indicator[] {
   const { plan } = round.proposal;
   const common = { kind: 'availability' } as const;
   const listed = readings.slice(0, maxListedSubjects).map(({ object, state }) => {
@@ -236,7 +236,7 @@ function recordSubjects(round: Round, readings: readonly SubjectReading[]): Indi
   return [...listed, recordState(round, { ...common, id: 'health of the rest', name }, combineStates(rest))];
 }
 
-function readSubject(round: Round, clusterState: ClusterState, subject: Subject): SubjectReading {
+function readSubject(round: FixRound, clusterState: ClusterState, subject: Subject): SubjectReading {
   const { object, baseline } = subject;
   const { startedAt, proposal, isBeforeFix } = round;
   const deletion = findDeletion(proposal.plan, object);

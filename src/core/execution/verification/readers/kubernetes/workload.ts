@@ -35,6 +35,8 @@ export function checkWorkload(options: {
   startedAt: Instant;
   /** Whether the plan changed the pod template. Only then are failing pods evidence against the plan. */
   hasNewRevision: boolean;
+  /** Set if new pods that crash have failed, although they have no finding. */
+  failsOnCrash?: boolean;
 }): TargetState {
   const { clusterState, target, revalidation, startedAt } = options;
   const name = `${target.kind} ${target.name}`;
@@ -51,13 +53,14 @@ export function checkWorkload(options: {
   // Added replicas that fail are no loss, so the share is of the size before the plan.
   const healthyShare = countHealthyPods(clusterState, rollout.object) / Math.max(1, options.baseline.desired);
   const size = { unhealthyShare: Math.max(0, 1 - healthyShare), generation: rollout.object.metadata.generation };
-  const crashing = isFailing ? newPods.find((pod) => hasCrashedSince(pod, startedAt)) : undefined;
+  const crashing =
+    isFailing || options.failsOnCrash ? newPods.find((pod) => hasCrashedSince(pod, startedAt)) : undefined;
   if (crashing !== undefined) {
     const count = countRestarts(crashing);
     const restarts = `pod ${crashing.metadata.name} ${count < 2 ? 'was OOM-killed' : `restarted ${count} times`}`;
     const runs = listContainerStatuses(crashing).flatMap((status) => getLastRun(status) ?? []);
     const times = runs.some(isOutOfMemory) ? [] : runs.flatMap(({ finishedAt }) => parseInstant(finishedAt) ?? []);
-    const message = `the problem recurred on the new revision: ${restarts}`;
+    const message = `${isFailing ? 'the problem recurred on the new revision' : name}: ${restarts}`;
     return { is: 'failed', message, crashedAt: times.sort().at(-1), ...size };
   }
   const baseline = adjustForAutoscaling(options.baseline, clusterState, target, rollout.desired);

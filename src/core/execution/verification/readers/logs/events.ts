@@ -3,6 +3,7 @@
 import type { Resource } from '../../../../../contracts/common/resource.ts';
 import { secondsBetween } from '../../../../../contracts/common/time.ts';
 import { isUncollected, type ReadFailure, toReadFailure } from '../../../../../contracts/diagnosis/evidence.ts';
+import type { Pod } from '../../../../../contracts/kubernetes/core.ts';
 import { shortenAround } from '../../../../../text/excerpt.ts';
 import { normalizeLine } from '../../../../../text/text.ts';
 import { findClient, findDuration, findWriteMethod } from '../../../../evidence/logs/access-fields.ts';
@@ -18,6 +19,7 @@ import { classifyEntry } from '../../../../evidence/logs/severity.ts';
 import { toLogTemplate } from '../../../../evidence/logs/template.ts';
 import { slotSeconds } from '../../slots.ts';
 import { listProbePaths } from '../health-checks.ts';
+import { isSince } from '../kubernetes/workload.ts';
 import { inspect, type Period, type Round, splitPeriod, toElapsed } from '../round.ts';
 import { listReadyPods } from '../workloads.ts';
 
@@ -59,7 +61,13 @@ const sampleSeconds = 30;
 /** Reads a period of the logs of a few of a workload's ready pods. */
 export async function readLogEvents(round: Round, workload: Resource, period: Period): Promise<LogReading> {
   const { namespace = '' } = workload;
-  const pods = await inspect(round, workload, (_, view) => listReadyPods(view).slice(0, maxPods));
+  const ready = await inspect(round, workload, (_, view) => listReadyPods(view));
+  // Only the pods that a release has not replaced yet have logged the time before it.
+  const isTooNew = ({ metadata }: Pod) =>
+    Number(
+      round.subject.release !== undefined && period.to <= 0 && isSince(metadata.creationTimestamp, round.startedAt),
+    );
+  const pods = ready.toSorted((a, b) => isTooNew(a) - isTooNew(b)).slice(0, maxPods);
   const queries = pods.flatMap(({ metadata, spec }) =>
     spec.containers
       .slice(0, maxContainers)

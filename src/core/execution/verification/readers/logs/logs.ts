@@ -9,6 +9,7 @@ import { toTargetKey } from '../../../../evidence/format.ts';
 import { isSameObject } from '../../../executors/kubernetes/client.ts';
 import { excuseSlowStart, slotSeconds } from '../../slots.ts';
 import { addMeasurements, sumTotals } from '../../timeline.ts';
+import { describeCounts } from '../counts.ts';
 import {
   type Definition,
   findIndicator,
@@ -54,7 +55,10 @@ interface LogIndicator {
 
 /** Measures the logs of the workloads with some relations. */
 export async function readLogs(round: Round, ...relations: WatchedWorkload['relation'][]): Promise<Indicator[]> {
-  const workloads = listWatched(round, ...relations);
+  // A log costs a read for each container. For a release, it is read only if nothing counts the requests.
+  const workloads = listWatched(round, ...relations).filter(
+    ({ object }) => round.subject.release === undefined || !describeCounts(round, object).isCounted,
+  );
   const read = (await Promise.all(workloads.map((workload) => readWorkload(round, workload)))).flat();
   const others = round.indicators.filter(({ reader }) => reader !== round.reader);
   const all = [...read.map(({ indicator }) => indicator), ...others];
@@ -113,7 +117,7 @@ async function readWorkload(round: Round, workload: WatchedWorkload) {
 /** Whether the diagnosis could still read logs in the namespace of a workload whose log is now forbidden. */
 const wasRevoked = ({ incident }: Round, { object }: WatchedWorkload, { cause }: ReadFailure): boolean =>
   cause === 'forbidden' &&
-  (incident.diagnosis?.observations ?? []).some(
+  (incident?.diagnosis?.observations ?? []).some(
     (item) => item.type === 'log' && item.resource.namespace === object.namespace,
   );
 
@@ -138,13 +142,16 @@ async function readBaseline(round: Round, workload: Resource): Promise<{ baselin
   const usualLog = earlier?.is === 'read' ? earlier : undefined;
   const usualEvents = usualLog?.events ?? [];
   const quotes = {
-    plan: round.proposal.plan.evidence.flatMap(({ ref, message }) => (ref?.type === 'log' ? message : [])),
+    plan: (round.subject.plan?.evidence ?? []).flatMap(({ ref, message }) => (ref?.type === 'log' ? message : [])),
     diagnosis: (await listDiagnosedErrors(round)).flatMap(({ resource, example }) =>
       isSameObject(resource, workload) ? example : [],
     ),
   };
   // Only what fails just before the fix can show its effect.
-  const requests = buildRequestBaseline(log.events, usualEvents);
+  const requests = buildRequestBaseline(
+    log.events,
+    round.subject.release && !usualLog?.events.length ? log.events : usualEvents,
+  );
   const errors = buildErrorBaseline(logs, usualEvents, quotes);
   return { baseline: { requests, errors, traffic: findLoggedTraffic(usualLog, log) }, log };
 }

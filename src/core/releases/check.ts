@@ -1,0 +1,150 @@
+// One check of a release, with the verification that also judges fixes.
+
+import { MendgateError } from '../../contracts/common/errors.ts';
+import { isAwsResource, type Resource } from '../../contracts/common/resource.ts';
+import { addSeconds, type Instant, secondsBetween, toInstant, toMillis } from '../../contracts/common/time.ts';
+import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
+import type { ReleaseReason, StoredRelease } from '../../contracts/releases/release.ts';
+import type { Verification } from '../../contracts/remediation/verification.ts';
+import { findOwningProject } from '../../contracts/tenancy/project.ts';
+import { collectAwsState } from '../diagnosis/aws/collect.ts';
+import { isServedByAlias } from '../diagnosis/changes/aws/changes.ts';
+import { findAwsView, isViewOf } from '../evidence/aws/view.ts';
+import { isPartOfRelease } from '../evidence/history/release-changes.ts';
+import { asRecord } from '../evidence/state/parse.ts';
+import type { SubjectContext } from '../execution/verification/context.ts';
+import { checkRecovery, startVerification } from '../execution/verification/measure.ts';
+import { getRolloutStatus, keepsOldPods } from '../execution/verification/readers/kubernetes/rollout.ts';
+import { isSince } from '../execution/verification/readers/kubernetes/workload.ts';
+import { inspect } from '../execution/verification/readers/round.ts';
+import { slotSeconds } from '../execution/verification/slots.ts';
+import type { Aws } from '../platform/ports/aws.ts';
+import { deriveId } from '../platform/store/hash.ts';
+import { recordAwaited } from './awaited.ts';
+import { type Run, session } from './run.ts';
+import { isHealthyAgain, judgeRelease } from './verdict.ts';
+
+/** After this long, a failure need not be due to the release. Its earliest possible time may be further back. */
+const maxDelaySeconds = { noticed: 1800, started: 3 * 3600 };
+/** The longer a release has been worse, the less likely that ends now. */
+const backoff = { share: 0.1, maxSeconds: 300 };
+
+/** Ends a release before its verdict, or resolves its alert. */
+export const endRelease = (release: StoredRelease, reason: ReleaseReason, now: Instant): StoredRelease =>
+  release.verdict === 'pending'
+    ? { ...release, verdict: 'not_measured', reason, decidedAt: now }
+    : { ...release, resolvedAt: now };
+
+/**
+ * Measures a release that has no verdict yet, or is worse.
+ *
+ * @param others - The resources of all such releases.
+ */
+export async function checkRelease(
+  run: Run,
+  release: StoredRelease,
+  others: readonly Resource[],
+): Promise<StoredRelease> {
+  const context = createContext(run, release, others);
+  const { now } = context;
+  const isPending = release.verdict === 'pending';
+  if (release.verification === undefined && isTooLate(release, now)) return endRelease(release, 'too_late', now);
+  // Retention would delete it with its alert still firing.
+  if (secondsBetween(release.at, now) > run.settings.retentionDays * 86_400 - 3600)
+    return endRelease(release, 'too_late', now);
+  // The readers report what cannot be read.
+  const { is: standing, specHash = release.specHash } =
+    (await readStanding(context, release).catch(ignoreUnreadable)) ?? {};
+  if (standing === 'stopped' || (standing === 'paused' && isPending)) return endRelease(release, 'not_running', now);
+  // The history can be a minute behind, and what a later release does must not count for this one. The next run finds it.
+  if (specHash !== (release.specHash ?? specHash))
+    return (await recordAwaited(run, release.resource).catch(ignoreUnreadable)) === false
+      ? release
+      : { ...release, specHash };
+
+  const settings = (await run.ports.settings.read(run.tenant, 'recovery')).value;
+  const previous = release.verification ?? (await startVerification(context, undefined, settings));
+  const verification = schedule(release, await checkRecovery(context, undefined, previous, settings));
+  const checked = { ...release, specHash, verification };
+  if (!isPending)
+    return isHealthyAgain(verification, release.fixedAt !== undefined) ? { ...checked, resolvedAt: now } : checked;
+  const judgment = judgeRelease(verification, standing === 'loaded');
+  return judgment.verdict === 'pending' ? checked : { ...checked, ...judgment, decidedAt: now };
+}
+
+function ignoreUnreadable(error: unknown): undefined {
+  if (error instanceof MendgateError) return undefined;
+  throw error;
+}
+
+const isTooLate = ({ at, startedAt }: StoredRelease, now: Instant): boolean =>
+  secondsBetween(at, now) > maxDelaySeconds.noticed || secondsBetween(startedAt, now) > maxDelaySeconds.started;
+
+/** Checks are due at the start of a slot, so that those of a namespace fall into one run and share their reads. */
+function schedule({ decidedAt, fixedAt }: StoredRelease, verification: Verification): Verification {
+  const { checkedAt, nextCheckAt = checkedAt } = verification;
+  const worseSeconds = secondsBetween(fixedAt ?? decidedAt ?? checkedAt, checkedAt);
+  const seconds = Math.max(
+    slotSeconds,
+    secondsBetween(checkedAt, nextCheckAt),
+    Math.min(backoff.maxSeconds, worseSeconds * backoff.share),
+  );
+  const dueAt = toMillis(addSeconds(checkedAt, seconds));
+  return { ...verification, nextCheckAt: toInstant(dueAt - (dueAt % (1000 * slotSeconds))) };
+}
+
+function createContext(run: Run, release: StoredRelease, others: readonly Resource[]): SubjectContext {
+  const { ports, tenant, projects } = run;
+  const { id, resource, at } = release;
+  const cluster = isAwsResource(resource) ? undefined : release.cluster;
+  const project = cluster && findOwningProject(projects, { cluster, namespace: resource.namespace });
+  const { reader, now } = run.openNamespace(resource.namespace);
+  // Incidents come first at the quotas of AWS.
+  const aws: Aws = {
+    ...ports.aws,
+    open: (location, identity, attribution) =>
+      ports.aws.open(location, identity, attribution, { priority: 'background' }),
+  };
+  let state: Promise<ClusterStateRecord> | undefined;
+  return {
+    ports,
+    subject: { id, tenant, project, cluster, createdAt: at, release: { ...release, others } },
+    now,
+    cluster: reader,
+    readAwsState: () => (state ??= collectAwsState(aws, { resource, at: now, session })),
+  };
+}
+
+/** The present state of what was released. */
+interface Standing {
+  /** It is `loaded` if all that serves requests has the release, or will once its rollout is complete. */
+  is: 'stopped' | 'paused' | 'loaded' | 'unknown';
+  specHash?: string;
+}
+
+async function readStanding(
+  context: SubjectContext,
+  { resource, rollsOut, startedAt }: StoredRelease,
+): Promise<Standing> {
+  if (isAwsResource(resource)) {
+    const record = await context.readAwsState();
+    const view = findAwsView(record, resource);
+    if (record.aws?.absent || (isViewOf(view, 'service') && view.state.desired === 0)) return { is: 'stopped' };
+    if (view?.settings === undefined) return { is: 'unknown' };
+    const spec = Object.entries(view.settings).filter(([name]) =>
+      isPartOfRelease({ object: resource, diff: [{ path: [name] }] }),
+    );
+    return { is: rollsOut || !isServedByAlias(view) ? 'loaded' : 'unknown', specHash: deriveId(JSON.stringify(spec)) };
+  }
+  return inspect(context, resource, (cluster): Standing => {
+    const lookup = getRolloutStatus(cluster, resource);
+    if (lookup.is !== 'found') return { is: lookup.is === 'absent' ? 'stopped' : 'unknown' };
+    const { object, desired, pods = [] } = lookup.rollout;
+    const { paused, template } = asRecord(object.spec);
+    if (desired === 0 || paused === true) return { is: desired === 0 ? 'stopped' : 'paused' };
+    // A pod reads most of its configuration only when it starts.
+    const areNew = pods.every(({ metadata }) => isSince(metadata.creationTimestamp, startedAt));
+    const isLoaded = areNew || (rollsOut && !keepsOldPods(object));
+    return { is: isLoaded ? 'loaded' : 'unknown', specHash: deriveId(JSON.stringify(template)) };
+  });
+}

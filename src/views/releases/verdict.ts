@@ -1,0 +1,56 @@
+// Words the verdict on a release.
+
+import type { ReleaseJudgment, ReleaseReason } from '../../contracts/releases/release.ts';
+import type { ChangeVerdict, ReleaseVerdict } from '../../contracts/releases/verdict.ts';
+import { formatCount } from '../../text/text.ts';
+
+/** The name of each verdict. */
+export const verdictLabels: Record<ReleaseVerdict, string> = {
+  pending: 'Pending',
+  healthy: 'Healthy',
+  worse: 'Worse',
+  not_measured: 'Not measured',
+};
+
+const reasons: Record<ReleaseReason, string> = {
+  requests: 'more requests fail or are slow than before the release',
+  rollout: 'the rollout has failed',
+  no_metrics: 'no source counts or logs its requests',
+  no_traffic: 'it gets too few requests',
+  no_baseline: 'it fails, and nothing shows how it worked before the release',
+  was_failing: 'it fails, and already did before the release',
+  disturbed: 'it fails, but so does something that the release did not change',
+  unreadable: 'its state or its requests cannot be read',
+  inconclusive: 'the measurements show neither that it is healthy nor that it is worse',
+  not_running: 'it is deleted, paused or scaled to zero',
+  not_loaded: 'what serves its requests may not have loaded the change yet',
+  superseded: 'a later change replaced it before its verdict',
+  too_late: 'it was noticed too long after it was made',
+  disabled: 'verdicts on releases were turned off',
+};
+
+type Requests = NonNullable<ReleaseJudgment['requests']>;
+
+function formatShare({ total, failed }: Requests['after']): string {
+  const percent = (100 * failed) / Math.max(1, total);
+  return failed === 0 ? 'none' : `${Number(percent.toPrecision(percent < 100 ? 2 : 3))} %`;
+}
+
+function describeRequests({ before, after }: Requests): string {
+  const since = `${formatShare(after)} of ${formatCount(after.total, 'request')} failed or were slow`;
+  return before.total === 0 ? since : `${since}, against ${formatShare(before)} of ${before.total} before the release`;
+}
+
+/** Gives a verdict and its grounds in a sentence, such as `Not measured: it gets too few requests.` */
+export function describeVerdict({ verdict, reason, requests, problem }: ReleaseJudgment): string {
+  if (verdict === 'pending') return 'Pending: the release is being measured.';
+  const grounds = requests ? describeRequests(requests) : reason && reasons[reason];
+  return `${verdictLabels[verdict]}: ${grounds ?? 'nothing got worse'}${problem && !requests ? ` (${problem})` : ''}.`;
+}
+
+/** Says in a few words what the releases of a change showed. It names them only if they are of several workloads. */
+export const listChangeVerdicts = (verdicts: readonly ChangeVerdict[] = []): string[] =>
+  verdicts.map(({ resource, verdict, isResolved }) => {
+    const subject = verdicts.length > 1 ? `release of ${resource.name}` : 'release';
+    return `${subject} ${verdictLabels[verdict].toLowerCase()}${isResolved ? ' (resolved)' : ''}`;
+  });

@@ -1,0 +1,140 @@
+// @module-tag slow
+// What follows a verdict: the incident of a release that is worse, and the blame for later failures.
+import { expect, test } from 'vitest';
+import { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
+import { addSeconds } from '../../../../src/contracts/common/time.ts';
+import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
+import { loadIncidentDetails } from '../../../../src/core/incidents/details.ts';
+import { listJudgedReleases } from '../../../../src/core/releases/records.ts';
+import type { HttpTestServer } from '../../../support/server/http.ts';
+import { listPendingApprovals, type PendingRequest } from '../../../support/server/pending-approvals.ts';
+import { startFunction, startService } from '../../../support/server/released-resources.ts';
+import { startReleaseServer, toWorkload, versions } from '../../../support/server/releases.ts';
+import { findPendingApproval, tenant } from '../../../support/server/test-server.ts';
+
+async function loadPlan(server: HttpTestServer, request: PendingRequest) {
+  const { body } = await server.send('GET', `/api/v1/approvals/${formatApprovalName(request)}`, { as: 'ada' });
+  return ApprovalDetails.parse(body).plan;
+}
+
+async function approve(server: HttpTestServer, request: PendingRequest) {
+  const body = { verdict: 'approved', planHash: request.planHash, confirm: true };
+  for (const as of (['ada', 'bob'] as const).slice(0, request.requiredApprovals))
+    expect((await server.decide(request, { as, body })).status).toBe(200);
+}
+
+const fire = (server: HttpTestServer, deployment: string) => {
+  const labels = { alertname: 'HighErrorRate', namespace: 'shop', deployment, severity: 'critical' };
+  return server.deliver({
+    version: '4',
+    status: 'firing',
+    alerts: [{ status: 'firing', labels, startsAt: server.now(), annotations: {} }],
+  });
+};
+
+const findRecovery = async (server: HttpTestServer) =>
+  (await server.incidents()).find(({ status }) => status === 'recovered');
+
+test.each([versions.failing, versions.slow])('the revert of only the faulty release %s recovers', async (version) => {
+  const server = await startReleaseServer();
+  server.release('db', versions.harmless);
+  server.advance(5);
+  server.release('cart', version);
+  const request = await server.runUntil('a plan', () => findPendingApproval(server));
+  const { steps, target } = await loadPlan(server, request);
+  expect({ target, steps }).toMatchObject({ target: toWorkload('cart'), steps: [{ ref: toWorkload('cart') }] });
+
+  await approve(server, request);
+  expect(await server.runUntil('the recovery', () => findRecovery(server))).toMatchObject({
+    alerts: 1,
+    resolvedAlerts: 1,
+  });
+  // Mendgate's own fix is no release.
+  expect(await server.listReleases()).toMatchObject([
+    { verdict: 'worse', resolvedAt: expect.any(String) },
+    { verdict: 'healthy' },
+  ]);
+});
+
+test('the plan needs approval whatever the policy says, while no other alert fires', async () => {
+  const server = await startReleaseServer({
+    config: (config) => ({
+      ...config,
+      policy: { ...config.policy, conditions: [], order: [], defaultBand: 'AUTO' },
+      declarations: {
+        ...config.declarations,
+        workloads: [{ ...toWorkload('cart'), cluster: 'demo', safeToRollBack: true }],
+      },
+    }),
+  });
+  server.release('cart', versions.crashing);
+  const request = await server.runUntil('a plan', () => findPendingApproval(server));
+  const { proposals } = await loadIncidentDetails(server.ports.store, await server.incident());
+  expect(JSON.stringify(proposals.map(({ policy }) => policy))).toContain('releaseOnly');
+  expect(server.appliedCount()).toBe(0);
+
+  await approve(server, request);
+  await server.runUntil('the end of the alert', async () => (await server.listReleases())[0]?.resolvedAt, 240);
+});
+
+test('later alerts of the workload and of its caller join the incident', async () => {
+  const server = await startReleaseServer();
+  server.release('cart', versions.failing);
+  server.fail('web', 0.2);
+  const { incident } = await server.runUntil('a plan', () => findPendingApproval(server));
+  await fire(server, 'cart');
+  await fire(server, 'web');
+  await server.run(120);
+  const open = (await server.incidents()).filter(({ mergedInto }) => mergedInto === undefined);
+  expect(open).toMatchObject([{ id: incident, alerts: 3 }]);
+  expect(await listPendingApprovals(server.ports.store, tenant)).toMatchObject([{ incident }]);
+});
+
+test('the alert resolves when the team replaces the release, and fires for a replacement that fails too', async () => {
+  const server = await startReleaseServer();
+  server.release('cart', versions.failing);
+  const first = await server.waitForVerdict('cart');
+  await server.run(300);
+  server.release('cart', '2.0.1');
+  const second = await server.waitForVerdict('cart', first.at);
+  expect(second).toMatchObject({ verdict: 'worse', requests: { before: { failed: 0 } } });
+  server.release('cart', versions.harmless);
+  expect(await server.waitForVerdict('cart', second.at)).toMatchObject({ verdict: 'healthy' });
+  expect((await server.incidents()).filter(({ closedAt }) => closedAt === undefined)).toEqual([]);
+  expect(await findPendingApproval(server)).toBeUndefined();
+});
+
+test.each([
+  ['a Lambda function', () => startFunction(), 'change.revert'],
+  ['the alias of a Lambda function', () => startFunction('retained'), 'change.revert'],
+  ['an ECS service', startService, 'change.revert'],
+])('a faulty release of %s is reverted without an alarm', async (_, start, action) => {
+  const { server, record, release, isRestored } = await start();
+  async function runUntil<T>(probe: () => Promise<T | undefined>): Promise<T | undefined> {
+    for (const end = addSeconds(server.now(), 1500); server.now() < end; server.advance(60)) {
+      await record();
+      await server.drain();
+      const value = await probe();
+      if (value !== undefined) return value;
+    }
+    return undefined;
+  }
+  const listReleases = () =>
+    listJudgedReleases(server.ports.store, {
+      tenant,
+      cluster: 'aws:eu-west-1',
+      from: '2026-01-01T00:00:00.000Z',
+      to: server.now(),
+    });
+  await record();
+  server.advance(300);
+  release('first');
+  const request = await runUntil(() => findPendingApproval(server));
+  expect(await listReleases()).toMatchObject([{ verdict: 'worse', reason: 'requests' }]);
+  if (request === undefined) throw new Error(`no plan: ${JSON.stringify(await server.incidents())}`);
+  expect((await loadPlan(server, request)).action.id).toBe(action);
+
+  await approve(server, request);
+  expect(await runUntil(() => findRecovery(server))).toBeDefined();
+  expect([await isRestored(), (await listReleases()).length, server.errors]).toEqual([true, 1, []]);
+});
