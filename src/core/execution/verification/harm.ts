@@ -3,12 +3,15 @@
 import type { Measurement, RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
 import { type Course, extendToSlots, selectSlots, wasGood } from './course.ts';
 import { getChanceOfRise } from './significance.ts';
+import { minFailures } from './slots.ts';
 import { count, isBad, selectBefore, selectFailure, selectSince, sumFailures, sumSeconds } from './timeline.ts';
 
 /** The periods that are compared last this long, so that the few failures of a rollout are no harm. */
 const harmSeconds = 40;
 /** More requests fail if chance explains the rise less often than this. */
 const riseChance = 0.001;
+/** The same for the last slot before the change, which has few requests. */
+const lastSlotChance = 0.05;
 /** Pods that crash in turns change their share by themselves, so it must rise by this much if some were unhealthy. */
 const minUnhealthyRise = 0.5;
 
@@ -46,6 +49,9 @@ function hasLostPods(course: Course): boolean {
 function failsMoreRequests({ indicator, before }: Course, failure: Measurement[], isRelease = false): boolean {
   if (sumSeconds(before) < (indicator.windows ?? 1) * harmSeconds) return false;
   const bad = before.filter(isBad);
+  // The worst period can include the onset of a fault that had reached its present share by the time of the change.
+  const last = before.slice(-1).filter(isBad);
+  if (sumFailures(last) >= minFailures && getChanceOfRise(count(last), count(failure)) >= lastSlotChance) return false;
   const periods = (
     isRelease ? listWindows(before, sumSeconds(failure)) : bad.map((_, index) => selectPeriod(bad, index))
   ).map(count);

@@ -40,7 +40,7 @@ test.for<[string, Traffic, Traffic, string]>([
   ['only health checks still arrive', steady(0.3), steady(0, 0.2), 'unverified'],
   ['more traffic dilutes the failures', steady(0.05), steady(0.025, 100), 'still_failing'],
   ['a small share multiplies', steady(0.04), steady(0.18), 'worse'],
-  ['the fault was at its worst just before the fix', step(0.1, -30, 1), steady(0.5), 'worse'],
+  ['the fault was at its worst just before the fix', step(0.1, -30, 1), steady(0.5), 'still_failing'],
   ['the fault had eased before the fix', step(0.9, -90, 0.05), steady(0.4), 'still_failing'],
   [
     'a pause is longer than one that filled no count',
