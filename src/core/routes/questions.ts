@@ -1,4 +1,4 @@
-import { askQuestion, listThread } from '../incidents/questions/thread.ts';
+import { askQuestion, listThread } from '../questions/incident/thread.ts';
 import { requireIncident } from '../incidents/transitions.ts';
 import { defineHandlers, ok } from './handler.ts';
 

@@ -10,7 +10,7 @@ import { addCitations } from '../incidents/proposals/citations.ts';
 import { type Draft, draftProposals, formatObject, listRefusals } from '../incidents/proposals/drafts.ts';
 import { openRemediation, refuseRemediation } from '../incidents/proposals/open-remediation.ts';
 import { planRunbook, RunbookRequest } from '../incidents/proposals/plan-runbook.ts';
-import { planAnswer } from '../incidents/questions/plan.ts';
+import { planAnswer } from '../questions/incident/plan.ts';
 import { selectRelevantFindings } from '../incidents/relevant-findings.ts';
 import { hasStaleEvidence } from '../incidents/status.ts';
 import {

@@ -4,7 +4,7 @@ import { EnhancementJob } from '../../contracts/probes/schedule.ts';
 import { suggestRunbook } from '../drafting/suggest.ts';
 import { getTriageBasis, needsTriage } from '../incidents/answers/triage.ts';
 import { loadIncidentDetails } from '../incidents/details.ts';
-import { processQuestion } from '../incidents/questions/answer.ts';
+import { processQuestion } from '../questions/incident/answer.ts';
 import { selectRelevantFindings } from '../incidents/relevant-findings.ts';
 import { requireIncident } from '../incidents/transitions.ts';
 import { maySendLogs } from '../knowledge/log-documents.ts';

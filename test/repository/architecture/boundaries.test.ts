@@ -36,7 +36,7 @@ const coreFeatures = [
   'incidents/evidence-viewer',
   'incidents/collect',
   'incidents/proposals',
-  'incidents/questions',
+  'questions',
   'incidents/reported-fixes',
   'releases',
   'user-steps',

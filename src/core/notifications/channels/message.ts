@@ -27,7 +27,7 @@ import { isOpen, requireProposal } from '../../approvals/requests.ts';
 import { loadIncidentOperations } from '../../execution/operation-records.ts';
 import { loadApprovalWithHeader } from '../../incidents/approval-details.ts';
 import { loadOverview } from '../../incidents/details.ts';
-import { loadQuestion, toQuestion } from '../../incidents/questions/store.ts';
+import { loadQuestion, toQuestion } from '../../questions/store.ts';
 import { loadWaits, type Wait } from '../../incidents/waits.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { Ports } from '../../platform/ports/ports.ts';

@@ -1,11 +1,11 @@
-import { compareByTime, type Instant } from '../../../contracts/common/time.ts';
-import type { Question, QuestionOrigin, QuestionPlan, QuestionRecord } from '../../../contracts/llm/question.ts';
-import { isJobOverdue } from '../../platform/common/job-timeout.ts';
-import type { Store, Write } from '../../platform/ports/storage.ts';
-import { deriveId } from '../../platform/store/hash.ts';
-import { answerOutboxPrefix, incidentPartition, keys, llmPartition, prefixes } from '../../platform/store/keys.ts';
-import { listItems, loadItem, loadItems } from '../../platform/store/read.ts';
-import { createItem, schemas } from '../../platform/store/schemas.ts';
+import { compareByTime, type Instant } from '../../contracts/common/time.ts';
+import type { Question, QuestionOrigin, QuestionPlan, QuestionRecord } from '../../contracts/llm/question.ts';
+import { isJobOverdue } from '../platform/common/job-timeout.ts';
+import type { Store, Write } from '../platform/ports/storage.ts';
+import { deriveId } from '../platform/store/hash.ts';
+import { answerOutboxPrefix, incidentPartition, keys, llmPartition, prefixes } from '../platform/store/keys.ts';
+import { listItems, loadItem, loadItems } from '../platform/store/read.ts';
+import { createItem, schemas } from '../platform/store/schemas.ts';
 
 /** Identifies a question. */
 export interface QuestionRef {

@@ -14,12 +14,12 @@ import { commit } from '../../platform/store/commit.ts';
 import { deriveId } from '../../platform/store/hash.ts';
 import { keys } from '../../platform/store/keys.ts';
 import { createItem, type Stored, schemas, updateItem } from '../../platform/store/schemas.ts';
-import { openResource } from '../collect/readers.ts';
-import { findRequestObstacle, loadControlRecords } from '../controls/list.ts';
-import { addCitations } from '../proposals/citations.ts';
-import { openRemediation } from '../proposals/open-remediation.ts';
-import { buildRequestedStart } from '../proposals/requested.ts';
-import { draftFindingProposal, type FindingPorts } from '../proposals/sources/finding.ts';
+import { openResource } from '../../incidents/collect/readers.ts';
+import { findRequestObstacle, loadControlRecords } from '../../incidents/controls/list.ts';
+import { addCitations } from '../../incidents/proposals/citations.ts';
+import { openRemediation } from '../../incidents/proposals/open-remediation.ts';
+import { buildRequestedStart } from '../../incidents/proposals/requested.ts';
+import { draftFindingProposal, type FindingPorts } from '../../incidents/proposals/sources/finding.ts';
 import {
   buildIncidentVeto,
   combine,
@@ -28,10 +28,10 @@ import {
   requireIncident,
   type Transition,
   withChanges,
-} from '../transitions.ts';
-import type { StepInput } from '../workflow-state.ts';
-import { listQuestionAuthors, loadAsker } from './asker.ts';
-import { isFixOverdue, listOrigins, loadQuestion, queueQuestion } from './store.ts';
+} from '../../incidents/transitions.ts';
+import type { StepInput } from '../../incidents/workflow-state.ts';
+import { listQuestionAuthors, loadAsker } from '../asker.ts';
+import { isFixOverdue, listOrigins, loadQuestion, queueQuestion } from '../store.ts';
 
 type PlanPorts = FindingPorts & Pick<Ports, 'clock' | 'inventory' | 'evidence'>;
 type Input = StepInput & { question: string };

@@ -1,18 +1,18 @@
-import type { Principal } from '../../../contracts/auth/principal.ts';
-import { isRevoked } from '../../../contracts/auth/user.ts';
-import { isLinkedTo } from '../../../contracts/channels/slack.ts';
-import { MendgateError } from '../../../contracts/common/errors.ts';
-import type { Instant } from '../../../contracts/common/time.ts';
-import type { Incident } from '../../../contracts/incidents/incident.ts';
-import type { QuestionOrigin } from '../../../contracts/llm/question.ts';
-import { canAccessProject, findOwningProject } from '../../../contracts/tenancy/project.ts';
-import { canApprove } from '../../approvals/approvers.ts';
-import { resolvePrincipal } from '../../platform/access/auth/authenticate.ts';
-import { listProjects } from '../../platform/access/tenancy/projects.ts';
-import type { Store } from '../../platform/ports/storage.ts';
-import { keys } from '../../platform/store/keys.ts';
-import { loadItem } from '../../platform/store/read.ts';
-import { schemas } from '../../platform/store/schemas.ts';
+import type { Principal } from '../../contracts/auth/principal.ts';
+import { isRevoked } from '../../contracts/auth/user.ts';
+import { isLinkedTo } from '../../contracts/channels/slack.ts';
+import { MendgateError } from '../../contracts/common/errors.ts';
+import type { Instant } from '../../contracts/common/time.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { QuestionOrigin } from '../../contracts/llm/question.ts';
+import { canAccessProject, findOwningProject } from '../../contracts/tenancy/project.ts';
+import { canApprove } from '../approvals/approvers.ts';
+import { resolvePrincipal } from '../platform/access/auth/authenticate.ts';
+import { listProjects } from '../platform/access/tenancy/projects.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 
 /** The user who asked a question, with the rights that they have now. */
 export interface Asker {

@@ -17,14 +17,14 @@ import { loadConfiguration, readConfiguration } from '../../llm/unknown-names.ts
 import type { Ports } from '../../platform/ports/ports.ts';
 import { keys } from '../../platform/store/keys.ts';
 import { createItem, schemas, updateItem } from '../../platform/store/schemas.ts';
-import { openResource } from '../collect/readers.ts';
-import { loadIncidentDetails } from '../details.ts';
-import { loadBackground } from '../proposals/background.ts';
-import { listCitations, toCitation } from '../proposals/citations.ts';
-import { selectRelevantFindings } from '../relevant-findings.ts';
-import { requireIncident } from '../transitions.ts';
-import { type Asker, loadAsker, selectEarlierQuestions } from './asker.ts';
-import { listOrigins, listQuestions, loadQuestion, type QuestionRef, queueQuestion } from './store.ts';
+import { openResource } from '../../incidents/collect/readers.ts';
+import { loadIncidentDetails } from '../../incidents/details.ts';
+import { loadBackground } from '../../incidents/proposals/background.ts';
+import { listCitations, toCitation } from '../../incidents/proposals/citations.ts';
+import { selectRelevantFindings } from '../../incidents/relevant-findings.ts';
+import { requireIncident } from '../../incidents/transitions.ts';
+import { type Asker, loadAsker, selectEarlierQuestions } from '../asker.ts';
+import { listOrigins, listQuestions, loadQuestion, type QuestionRef, queueQuestion } from '../store.ts';
 
 type AnswerPorts = LlmPorts &
   SearchPorts &
