@@ -11,6 +11,21 @@ export const useQuestions = (incident: string, pollIntervalMs: number) =>
     refetchInterval: ({ state }) => (state.data?.some(isInProgress) ? 1000 : pollIntervalMs),
   });
 
+/** Queries the user's threads of questions outside incidents. */
+export const usePrivateThreads = () =>
+  useQuery({
+    queryKey: queryKeys.privateThreads,
+    queryFn: async ({ signal }) => (await api.call('list-private-threads', { signal })).items,
+  });
+
+/** Queries one of those threads, every second while it waits for an answer. */
+export const usePrivateThread = (thread: string) =>
+  useQuery({
+    queryKey: [...queryKeys.privateThreads, thread],
+    queryFn: ({ signal }) => api.call('get-private-thread', { params: { thread }, signal }),
+    refetchInterval: ({ state }) => state.data?.questions.some(({ status }) => status === 'pending') === true && 1000,
+  });
+
 /** Polls the agent's steps. They send no event, so it polls often while a conversation is expected or running. */
 export const useConversations = (incident: string, isExpected: boolean, pollIntervalMs: number) =>
   useQuery({

@@ -24,6 +24,7 @@ export const queryKeys = {
   killSwitch: ['kill-switch'],
   backlog: ['backlog'],
   setting: (name: string) => ['setting', name],
+  privateThreads: ['private-threads'],
   deadLetters: ['dead-letters'],
   link: (link: string) => ['link', link],
   knowledge: (...parts: unknown[]) => ['knowledge', ...parts],

@@ -36,6 +36,7 @@ const listSettings = (group: string, rows: [id: string, name: string, descriptio
 const pages: readonly PageLink[] = [
   incidents,
   { href: '/approvals', name: 'Approvals', key: 'a', isPinned: true },
+  { href: '/ask', name: 'Ask', key: 'q' },
   runbooks,
   {
     href: '/services',

@@ -7,6 +7,7 @@ import { IncidentListPage } from '../incidents/incident-list-page.tsx';
 /** The first match applies. The server must know each path too: see `consolePaths`. */
 const loaders: Record<string, () => Promise<ComponentType>> = {
   '/incidents/:incident/:tab?': () => import('../incident/incident-page.tsx').then((m) => m.IncidentPage),
+  '/ask/:thread?': () => import('../questions/ask-page.tsx').then((m) => m.AskPage),
   '/changes': () => import('../changes/changes-page.tsx').then((m) => m.ChangesPage),
   '/silences': () => import('../silences/silences-page.tsx').then((m) => m.SilencesPage),
   '/temporary-changes': () =>

@@ -145,7 +145,8 @@ function AnswerButton({ question: { by, approvalRequest = '' } }: { question: Qu
   );
 }
 
-const questionField: Field = {
+/** The field of every form that asks a question. */
+export const questionField: Field = {
   name: 'text',
   label: 'Your question',
   required: true,

@@ -51,11 +51,12 @@ export function LlmUsage(): ReactNode {
   );
 }
 
-function Report({ report: { usage, budget, days, incidents } }: { report: LlmUsageReport }): ReactNode {
+function Report({ report: { usage, budget, days, questions, incidents } }: { report: LlmUsageReport }): ReactNode {
   const { total } = usage;
   const figures = {
     Cost: formatCost(total),
     'Saved by the cheap model': formatSavings(total),
+    ...(questions.total.calls > 0 && { 'Questions without an incident': formatCost(questions.total) }),
     Calls: formatCount(total.calls),
     Tokens: formatCount(total.inputTokens + total.outputTokens),
   };
@@ -69,7 +70,7 @@ function Report({ report: { usage, budget, days, incidents } }: { report: LlmUsa
       )}
       <Container>
         <KeyValuePairs
-          columns={4}
+          columns={Object.keys(figures).length}
           minColumnWidth={150}
           items={Object.entries(figures).map(([label, value]) => ({
             label,

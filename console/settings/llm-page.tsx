@@ -41,6 +41,7 @@ export function LlmPage(): ReactNode {
         <>
           <LlmSetupHint />
           <Budget {...form} />
+          <QuestionBudget {...form} />
           <Uses {...form} />
           {showsUsage && <LlmUsage />}
         </>
@@ -66,6 +67,29 @@ function Budget(form: SettingForm<'llm'>): ReactNode {
         budget: {
           perIncident: { usd: Number(values.incidentUsd), tokens: Number(values.incidentTokens) },
           perDay: { usd: Number(values.dayUsd), tokens: Number(values.dayTokens) },
+        },
+      })}
+    />
+  );
+}
+
+function QuestionBudget(form: SettingForm<'llm'>): ReactNode {
+  const { perUser, shareOfDay } = LlmSettings.shape.questionBudget.unwrap().shape;
+  return (
+    <FieldSection
+      form={form}
+      title="Questions without an incident"
+      description="When a limit is reached, a question gets only the health and recent changes."
+      listFields={({ questionBudget }) => [
+        numberField('questionUsd', 'US dollars per question', questionBudget.perQuestion.usd, perUser.shape.usd),
+        numberField('userUsd', 'US dollars per user and day', questionBudget.perUser.usd, perUser.shape.usd),
+        numberField('shareOfDay', "Share of the day's budget after which they stop", questionBudget.shareOfDay, shareOfDay),
+      ]}
+      toChanges={(values, { questionBudget }) => ({
+        questionBudget: {
+          perQuestion: { ...questionBudget.perQuestion, usd: Number(values.questionUsd) },
+          perUser: { ...questionBudget.perUser, usd: Number(values.userUsd) },
+          shareOfDay: Number(values.shareOfDay),
         },
       })}
     />

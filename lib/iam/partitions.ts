@@ -72,6 +72,8 @@ const partitions = {
   embeddingRun: keys.embeddingRun,
   /** An incident's LLM calls, questions and results. Results take effect only after `apply-answer` validates them. */
   llmResults: keys.llmIncidentUsage,
+  /** Who may read each thread of questions. Its other records have the keys of an incident's. */
+  privateThreads: (tenant, id) => keys.privateThread(tenant, id, id),
   /** The part of `llmResults` that is about probe reports. */
   enhancements: keys.enhancement,
   scanUsage: keys.scanUsage,

@@ -79,6 +79,7 @@ const specs = {
       'fingerprints',
       'correlationKeys',
       'llmResults',
+      'privateThreads',
     ],
     appends: ['vetoes'],
   },
@@ -166,7 +167,7 @@ const specs = {
   'channel-api': {
     routes: ['channels', 'slack-events'],
     timeoutSeconds: apiTimeoutSeconds,
-    writes: ['idempotencyKeys', 'channels', 'channelHealth', 'incidents', 'llmResults'],
+    writes: ['idempotencyKeys', 'channels', 'channelHealth', 'incidents', 'llmResults', 'privateThreads'],
   },
   'channel-worker': {
     steps: ['process-channel-job'],
@@ -373,6 +374,7 @@ const specs = {
       'channelThreads',
       'scanUsage',
       'llmBudget',
+      'privateThreads',
       'sentRequests',
     ],
     unusedActions: uploadConsumerActions,

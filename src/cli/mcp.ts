@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { McpServer } from '@modelcontextprotocol/sdk/server/mcp.js';
 import { StdioServerTransport } from '@modelcontextprotocol/sdk/server/stdio.js';
 import type { CallToolResult } from '@modelcontextprotocol/sdk/types.js';
@@ -11,6 +12,7 @@ import { MendgateError, toMendgateError } from '../contracts/common/errors.ts';
 import { DiagnosisRequest } from '../contracts/diagnosis/report.ts';
 import type { Incident } from '../contracts/incidents/incident.ts';
 import { SearchRequest } from '../contracts/knowledge/search.ts';
+import { PrivateQuestionRequest } from '../contracts/llm/private-thread.ts';
 import { ProjectId } from '../contracts/tenancy/project.ts';
 import { toChangeReport } from '../views/changes/list.ts';
 import { getStatusName } from '../views/incidents/lifecycle.ts';
@@ -43,6 +45,8 @@ const Limit = z.int().min(1).max(50).default(10);
 const pageFields = { limit: Limit, cursor: z.string().max(2048).optional() };
 const maxAlerts = 10;
 const maxChangesLength = 40_000;
+/** MCP clients time out after 60 seconds by default. */
+const maxWaitSeconds = 50;
 
 /** Each tool calls fixed API routes, and none of those records a decision. */
 const tools: Record<string, Tool> = {
@@ -55,6 +59,17 @@ const tools: Record<string, Tool> = {
     description: 'Diagnose a cluster, namespace or object. Returns ranked causes, evidence and suggested actions.',
     input: DiagnosisRequest,
     run: (input, { client }) => client.call('create-diagnosis', { body: input }),
+  }),
+  ask: defineTool({
+    description:
+      'Ask about workloads, namespaces or AWS resources, without opening an incident. Returns their health and recent changes and, with an LLM, an answer that cites evidence. If its status is pending, call get_answer.',
+    input: PrivateQuestionRequest,
+    run: async (body, context) => waitForAnswer((await context.client.call('ask-private-question', { body })).thread, context),
+  }),
+  get_answer: defineTool({
+    description: 'Wait for the answer to the latest question of a thread.',
+    input: z.strictObject({ thread: Id }),
+    run: ({ thread }, context) => waitForAnswer(thread, context),
   }),
   search_knowledge: defineTool({
     description: 'Search runbooks, documents and past incidents. Returns passages with their sources.',
@@ -124,8 +139,7 @@ const tools: Record<string, Tool> = {
   }),
   get_proposal_status: defineTool({
     description: "Read the progress of an incident's plans and any open question. Can wait for them to end.",
-    // MCP clients time out after 60 seconds by default.
-    input: z.strictObject({ incident: Id, waitSeconds: z.int().min(0).max(50).default(0) }),
+    input: z.strictObject({ incident: Id, waitSeconds: z.int().min(0).max(maxWaitSeconds).default(0) }),
     run: ({ incident, waitSeconds }, { client, signal }) =>
       waitForSubmission(client, incident, { seconds: waitSeconds, signal }),
   }),
@@ -137,6 +151,15 @@ const tools: Record<string, Tool> = {
       client.call('answer-question', { params: { approvalRequest }, body: { message } }),
   }),
 };
+
+async function waitForAnswer(thread: string, { client, signal }: { client: ApiClient; signal: AbortSignal }) {
+  const deadline = Date.now() + maxWaitSeconds * 1000;
+  for (;;) {
+    const question = (await client.call('get-private-thread', { params: { thread } })).questions.at(-1);
+    if (question?.status !== 'pending' || Date.now() >= deadline) return { thread, ...question };
+    await sleep(500, undefined, { signal });
+  }
+}
 
 function summarizeIncident(incident: Incident) {
   const { id, title: alert, cluster, resource, project, openedAt, triage } = incident;

@@ -200,10 +200,11 @@ export const sendToSlack: Driver<'slack'> = async ({ spec, token, message, refs 
 export async function postReply(
   token: string,
   { channel, user, thread: root }: SlackRecipient,
-  { text, confirm }: SlackReply,
+  { text, confirm, link }: SlackReply,
 ): Promise<void> {
   const blocks = [paragraph([literal(text)])];
   if (confirm) blocks.push({ type: 'actions', elements: [button('confirm', confirm.label, { value: confirm.code })] });
+  if (link) blocks.push({ type: 'actions', elements: [button('link-0', link.label, { url: link.url })] });
   const post = { channel, user, text: escapeText(text), blocks };
   const { chat } = createClient(token);
   // A message with a thread is visible in both places, and Slack does not say in which one it was clicked.

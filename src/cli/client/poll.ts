@@ -15,6 +15,6 @@ export async function poll<T>(read: () => Promise<T | undefined>): Promise<T> {
   throw new MendgateError(
     'Unavailable',
     `there is no result after ${maxWaitMinutes} minutes`,
-    'The server continues the work. Check the incident later.',
+    'The server continues the work. Look for the result later.',
   );
 }

@@ -6,14 +6,14 @@ import { followSteps } from '../client/follow-steps.ts';
 import { poll } from '../client/poll.ts';
 import { defineCommand } from '../define-command.ts';
 import { formatIncident } from '../output/incident.ts';
-import { printLine } from '../output/terminal.ts';
+import { printLine, printStderr } from '../output/terminal.ts';
 
 type Subject = Omit<CreateIncidentRequest, 'title'> & { pod?: string; thread?: string };
 
 /** The `investigate` command. */
 export const investigateCommand = defineCommand({
   usage: 'investigate [symptom]',
-  description: 'Open an incident, find its cause and propose a fix. The approval policy applies as for any alert',
+  description: 'Open an incident, find its cause and propose a fix. The approval policy applies as for any alert. To only ask a question, use `ask`',
   arguments: { symptom: { description: 'What is wrong, or the name of an alert. Omit it to check a whole namespace' } },
   options: [
     new Option('-n, --namespace <name>', 'Namespace of the problem'),
@@ -41,6 +41,8 @@ export const investigateCommand = defineCommand({
     const started = await startInvestigation(client, symptom, subject);
     const params = { incident: started.incident };
     if (format !== 'json') printLine(`Investigating in incident ${params.incident}.`);
+    if (symptom?.trimEnd().endsWith('?'))
+      printStderr(`\`${client.commandPrefix} ask\` answers a question without opening an incident or notifying anyone.`);
     if (!wait) return started;
     const printSteps = followSteps(client, params.incident);
     return poll(async () => {

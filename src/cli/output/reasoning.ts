@@ -20,7 +20,7 @@ const formatPassage = (citation: Citation): string =>
   `${formatCitation(citation)}${citation.title && citation.title !== citation.document.title ? `: ${citation.title}` : ''}`;
 
 /** Formats a model's answer or summary with the sources that it cites. */
-const formatCitedText = (label: string, { text, sources, model }: CitedText): string[] => [
+export const formatCitedText = (label: string, { text, sources, model }: CitedText): string[] => [
   ...section(label, [`${opinionLabel} (${model}):`, ...text.split('\n')]),
   ...section('Sources', sources.map(formatSource)),
 ];

@@ -5,6 +5,7 @@ import { LlmSettings } from '../config/llm.ts';
 import { ConnectionTest } from '../connectors/connection.ts';
 import { LlmCall, LlmCounter, LlmTier, LlmTotals } from '../llm/call.ts';
 import { AgentStatus, AgentStep, Observation } from '../llm/investigation.ts';
+import { AskedQuestion, PrivateQuestionRequest, PrivateThreadDetails, PrivateThreadList } from '../llm/private-thread.ts';
 import { Question, QuestionList, QuestionRequest } from '../llm/question.ts';
 import { pageSchema } from './common.ts';
 import { defineRoutes } from './routes/route.ts';
@@ -43,6 +44,8 @@ export const LlmUsageReport = z.strictObject({
   budget: LlmSettings.shape.budget,
   /** Newest first, starting with today. */
   days: z.array(z.strictObject({ day: z.iso.date(), usage: LlmUsage })),
+  /** The part of `usage` for questions that are about no incident. */
+  questions: LlmUsage,
   /** The 20 most expensive incidents of the period. */
   incidents: z.array(z.strictObject({ incident: z.string(), usage: LlmUsage })),
 });
@@ -129,7 +132,7 @@ export const llmModelRoutes = defineRoutes('llm-models', ['clock', 'store', 'set
   },
 });
 
-/** Routes for follow-up questions about an incident. */
+/** Routes for questions, about an incident or outside one. */
 export const questionRoutes = defineRoutes('questions', ['clock', 'ids', 'store', 'settings'], {
   'ask-question': {
     endpoint: 'POST /api/v1/incidents/:incident/questions',
@@ -149,6 +152,32 @@ export const questionRoutes = defineRoutes('questions', ['clock', 'ids', 'store'
     summary: 'List the questions about an incident, with their answers',
     access: { role: 'viewer', scope: 'read', projectMembers: true },
     response: QuestionList,
+    errors: ['NotFound'],
+  },
+  'ask-private-question': {
+    endpoint: 'POST /api/v1/questions',
+    summary: 'Ask a question without an incident',
+    description:
+      'It changes nothing and notifies nobody. Poll its thread until its status is no longer `pending`. Only the caller can read the thread, and a service token has threads of its own.',
+    // An answer reads as much as a diagnosis does.
+    access: { role: 'approver', scope: 'propose', projectMembers: true },
+    body: PrivateQuestionRequest,
+    idempotency: 'response',
+    response: AskedQuestion,
+    statuses: [202],
+    errors: ['NotFound', 'Conflict', 'Unprocessable'],
+  },
+  'list-private-threads': {
+    endpoint: 'GET /api/v1/questions',
+    summary: 'List your latest threads of questions',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: PrivateThreadList,
+  },
+  'get-private-thread': {
+    endpoint: 'GET /api/v1/questions/:thread',
+    summary: 'Get one of your threads, with its answers',
+    access: { role: 'viewer', scope: 'read', projectMembers: true },
+    response: PrivateThreadDetails,
     errors: ['NotFound'],
   },
 });

@@ -72,13 +72,14 @@ export const SlackThread = z.strictObject({ incident: z.string(), channel: z.str
 export interface SlackRecipient {
   channel: string;
   user: string;
-  thread: string | undefined;
+  thread?: string | undefined;
 }
 
 /** A reply that only one Slack user can see. */
 export interface SlackReply {
   text: string;
   confirm?: { label: string; code: string };
+  link?: { label: string; url: string };
 }
 
 /** A Slack user who has clicked a button. `id` is `WORKSPACE-MEMBER`. */

@@ -3,7 +3,7 @@ import { LlmTask, LlmTier, PromptName } from '../llm/call.ts';
 import { NamespaceName } from '../tenancy/project.ts';
 
 const Limit = z.strictObject({
-  /** The most US dollars. A call is made only if its worst case fits all four limits. Days are in UTC. */
+  /** The most US dollars. A call is made only if its worst case fits every limit. Days are in UTC. */
   usd: z.number().min(0).max(1_000_000),
   /** The most tokens. */
   tokens: z.int().min(0),
@@ -36,6 +36,16 @@ const toShape = <Name extends string, Schema>(names: readonly Name[], schema: Sc
 /** Budgets, prices and per-task settings. The provider and its API key are part of the deployment. */
 export const LlmSettings = z.strictObject({
   budget: z.strictObject({ perIncident: Limit, perDay: Limit }),
+  /** Limits the questions that are about no incident. They also count toward `budget.perDay`. */
+  questionBudget: z
+    .strictObject({
+      perQuestion: Limit,
+      /** For the questions of one user, and of the user's tokens, in a day. */
+      perUser: Limit,
+      /** Once all calls of a day have used this share of `budget.perDay`, the rest is kept for incidents. */
+      shareOfDay: z.number().min(0).max(0.9),
+    })
+    .default({ perQuestion: { usd: 0.5, tokens: 200_000 }, perUser: { usd: 2, tokens: 1_000_000 }, shareOfDay: 0.5 }),
   /** The settings of each use of a model. */
   tasks: z.strictObject(toShape(LlmTask.options, TaskSettings)),
   agent: z.strictObject({

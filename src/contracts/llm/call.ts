@@ -88,6 +88,8 @@ export const LlmCall = z.object({
   seq: z.int(),
   tenant: z.string(),
   incident: z.string(),
+  /** Set for a question outside an incident, which has its own budget. `incident` is then the ID of its thread. */
+  question: z.object({ id: z.string(), by: z.string() }).optional(),
   at: Instant,
   task: RecordedTask,
   tier: LlmTier,

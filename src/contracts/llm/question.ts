@@ -3,6 +3,7 @@ import { CallerCredential } from '../auth/principal.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import type { Proposal, RequestBase } from '../remediation/remediation.ts';
+import { QuestionOverview } from './overview.ts';
 import { CitedText } from './reasoning.ts';
 
 export const QuestionRequest = z.strictObject({
@@ -16,7 +17,7 @@ export const QuestionRequest = z.strictObject({
 export type QuestionRequest = z.infer<typeof QuestionRequest>;
 nameSchema({ QuestionRequest }, 'A follow-up question about an incident.');
 
-/** A question as the LLM worker stores it. It has an `answer` if it is `answered`, and a `failure` if it is `failed`. */
+/** A question as the LLM worker stores it. It has an `answer` or `overview` if it is `answered`, and a `failure` if it is `failed`. */
 export const QuestionRecord = z.strictObject({
   id: z.string(),
   text: z.string(),
@@ -29,6 +30,10 @@ export const QuestionRecord = z.strictObject({
   notes: z.array(z.string()).optional(),
   /** Set if the answer proposes a fix. */
   hasFix: z.literal(true).optional(),
+  /** Only a question outside an incident has one. */
+  overview: QuestionOverview.optional(),
+  /** The projects to which the reads for `overview` and its answer were limited. Absent if they were not. */
+  projects: z.array(z.string()).optional(),
 });
 export type QuestionRecord = z.infer<typeof QuestionRecord>;
 
@@ -41,7 +46,7 @@ export const QuestionPlan = z.strictObject({
 });
 export type QuestionPlan = z.infer<typeof QuestionPlan>;
 
-export const Question = QuestionRecord.omit({ hasFix: true }).extend({
+export const Question = QuestionRecord.omit({ hasFix: true, overview: true, projects: true }).extend({
   plan: QuestionPlan.optional(),
   /** Set if it is not for the LLM: who is asked, about which approval request, and what they replied. */
   to: z.string().optional(),
@@ -90,6 +95,10 @@ export const QuestionOrigin = z.strictObject({
   replacePlan: z.boolean().optional(),
   /** The Slack channel, by its name in Mendgate, in whose thread it was asked. */
   channel: z.string().optional(),
+  /** Where a question outside an incident was asked in Slack. `credential` names the app. */
+  slack: z
+    .strictObject({ credential: z.string(), channel: z.string(), user: z.string(), thread: z.string().optional() })
+    .optional(),
   /** Set until a Slack user has confirmed the question with a single-use code. The signing secret can forge a message. */
   isUnconfirmed: z.literal(true).optional(),
   confirmedAt: Instant.optional(),

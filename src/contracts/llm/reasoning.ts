@@ -72,6 +72,7 @@ const jobScope = { tenant: z.string(), incident: z.string() };
 /** A message on the `llmJobs` queue. */
 export const LlmJob = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('question'), ...jobScope, question: z.string() }),
+  z.strictObject({ kind: z.literal('private-question'), tenant: z.string(), thread: z.string(), question: z.string() }),
   z.strictObject({ kind: z.literal('summary'), ...jobScope }),
   z.strictObject({ kind: z.literal('draft'), ...jobScope }),
 ]);

@@ -59,13 +59,19 @@ function hasNoScope({
   return isOutsideCluster === true || (subject === undefined && source !== 'manual');
 }
 
-function reportChanges(incident: Incident, record: ClusterStateRecord): ChangeReport {
-  const { aws, reads, commits } = record;
+/** Lists the changes in some evidence, and why some may be missing. */
+export function listRecordedChanges(record: ClusterStateRecord): Found {
+  const { aws, reads } = record;
   const found = [
     ...(hasCluster(record) ? [findClusterChanges(reads)] : []),
     ...(aws && (!hasCluster(record) || aws.resources.length > 0) ? [findAwsChanges(aws)] : []),
   ];
-  const [changes, gaps] = [found.flatMap((item) => item.changes), found.flatMap((item) => item.gaps)];
+  return { changes: found.flatMap((item) => item.changes), gaps: found.flatMap((item) => item.gaps) };
+}
+
+function reportChanges(incident: Incident, record: ClusterStateRecord): ChangeReport {
+  const { commits } = record;
+  const { changes, gaps } = listRecordedChanges(record);
   const named = new Set(
     (incident.diagnosis?.findings ?? []).flatMap(({ object, evidence }) => [
       formatObjectRef(object),

@@ -39,6 +39,8 @@ export interface LlmTaskRequest extends Pick<TextChecks, 'configuration' | 'evid
   tenant: string;
   /** The incident whose budget pays for the call. */
   incident: string;
+  /** Set for a question outside an incident, whose own budget and asker pay instead. */
+  question?: LlmCall['question'];
   task: LlmTask;
   /** The prompts that together form the system prompt. The default is the task's own. */
   prompts?: readonly PromptName[];
@@ -242,7 +244,7 @@ export async function canAfford(
 ): Promise<boolean> {
   const charges = Array.from({ length: calls }, () => priceWorstCase(context, prompt));
   const total = charges.reduce((sum, charge) => addCharges(sum, charge), noCharge);
-  return (await checkCharge(store, { ...context.request, at }, context.settings.budget, total)) === undefined;
+  return (await checkCharge(store, { ...context.request, at }, context.settings, total)) === undefined;
 }
 
 /** Says why the budget does not cover even the smallest request of a task, if it does not. */
@@ -250,7 +252,7 @@ export async function findBudgetFailure(ports: LlmPorts, request: LlmTaskRequest
   const context = await loadContext(ports, request);
   if (!context.ok) return undefined;
   const charge = priceWorstCase(context.value, { system: context.value.system, messages: [] });
-  return checkCharge(ports.store, { ...request, at: ports.clock.now() }, context.value.settings.budget, charge);
+  return checkCharge(ports.store, { ...request, at: ports.clock.now() }, context.value.settings, charge);
 }
 
 const flattenMessage = ({ role, text, calls = [], results = [] }: ChatMessage): LlmMessage => ({
@@ -287,7 +289,9 @@ function checkPrompt(context: CallContext, prompt: Prompt, at: Instant): Outcome
       'Narrow the scope or collect fewer log lines.',
     );
   const hasUnknownCost = !isSelfHosted && !isRecording(model) && findPrice(prices, model) === undefined;
-  if (hasUnknownCost && Object.values(settings.budget).some(({ usd }) => usd === 0))
+  const { perQuestion, perUser } = settings.questionBudget;
+  const limits = context.request.question ? [perQuestion, perUser, settings.budget.perDay] : Object.values(settings.budget);
+  if (hasUnknownCost && limits.some(({ usd }) => usd === 0))
     return fail(
       'budget_exceeded',
       `the LLM budget of $0 allows only free models, and ${model} has no price`,
@@ -305,7 +309,7 @@ async function selectReasoningTokens(store: Store, context: CallContext, prompt:
   if (task.effort === undefined || isLocal) return 0;
   for (let tokens = reasoningTokensByEffort[task.effort]; tokens >= minReasoningTokens; tokens /= 2) {
     const charge = addCharges(priceWorstCase(context, prompt, tokens), priceWorstCase(context, prompt));
-    if ((await checkCharge(store, { ...request, at }, settings.budget, charge)) === undefined) return tokens;
+    if ((await checkCharge(store, { ...request, at }, settings, charge)) === undefined) return tokens;
   }
   return 0;
 }
@@ -329,7 +333,7 @@ export async function makeCall<T>(
   settle?(): Promise<void>;
 }> {
   const { settings, model } = context;
-  const { tenant, incident, task } = context.request;
+  const { tenant, incident, question, task } = context.request;
   const { tier, temperature, effort, maxTokens, timeoutSeconds } = context.task;
   const at = clock.now();
   const problem = checkPrompt(context, prompt, at);
@@ -341,8 +345,8 @@ export async function makeCall<T>(
   const reasoningTokens = await selectReasoningTokens(store, context, prompt, at);
   const worstCase = priceWorstCase(context, prompt, reasoningTokens);
   const options = { model, temperature, maxTokens };
-  const draft = { tenant, incident, task, tier, at, ...options, ...toRecordedPrompt(prompt), ...worstCase };
-  const reserved = await saveCall(store, { ...draft, retries: 0, estimated: true, status: 'pending' }, settings.budget);
+  const draft = { tenant, incident, question, task, tier, at, ...options, ...toRecordedPrompt(prompt), ...worstCase };
+  const reserved = await saveCall(store, { ...draft, retries: 0, estimated: true, status: 'pending' }, settings);
   if (!reserved.ok) return { outcome: reserved };
 
   let pending = reserved.call;
@@ -354,7 +358,7 @@ export async function makeCall<T>(
       ...addCharges(pending, mayBeBilled ? worstCase : noCharge),
       retries: pending.retries + 1,
     };
-    if (mayBeBilled && !(await saveCall(store, retried, settings.budget)).ok) return false;
+    if (mayBeBilled && !(await saveCall(store, retried, settings)).ok) return false;
     pending = retried;
     return true;
   };

@@ -52,26 +52,48 @@ export function priceTokens(
   return { ...noCharge, ...tokens, costUsd: roundUsd(price(usage)), baselineCostUsd: roundUsd(baseline(usage)) };
 }
 
+/** The settings that limit calls. */
+export type Budgets = Pick<LlmSettings, 'budget' | 'questionBudget'>;
+
+/** What has been spent. Only a question outside an incident has `perQuestion` and `perUser`. */
+export interface Spending {
+  perIncident: LlmCounter;
+  perDay: LlmCounter;
+  perQuestion?: LlmCounter | undefined;
+  perUser?: LlmCounter | undefined;
+}
+
+function listLimits({ budget, questionBudget }: Budgets, { perIncident, perDay, perQuestion, perUser }: Spending) {
+  const today = { name: 'today', setting: 'budget.perDay', limit: budget.perDay, spent: perDay, isDaily: true };
+  if (perQuestion === undefined || perUser === undefined)
+    return [
+      { name: 'this incident', setting: 'budget.perIncident', limit: budget.perIncident, spent: perIncident, isDaily: false },
+      today,
+    ];
+  const { shareOfDay } = questionBudget;
+  const share = { usd: budget.perDay.usd * shareOfDay, tokens: Math.floor(budget.perDay.tokens * shareOfDay) };
+  return [
+    { name: 'this question', setting: 'questionBudget.perQuestion', limit: questionBudget.perQuestion, spent: perQuestion, isDaily: false },
+    { name: 'your questions today', setting: 'questionBudget.perUser', limit: questionBudget.perUser, spent: perUser, isDaily: true },
+    { ...today, name: 'today, without the part that is kept for incidents,', limit: share },
+  ];
+}
+
 /** Returns a failure that names the first limit that `charge` would exceed. A limit of $0 allows free models. */
-export function checkBudget(
-  budget: LlmSettings['budget'],
-  counters: Record<keyof LlmSettings['budget'], LlmCounter>,
-  charge: LlmCharge,
-): LlmFailure | undefined {
-  for (const period of ['perIncident', 'perDay'] as const) {
-    const spent = addCharges(counters[period].cheap, counters[period].strong);
+export function checkBudget(budgets: Budgets, spending: Spending, charge: LlmCharge): LlmFailure | undefined {
+  for (const { name, setting, limit, spent, isDaily } of listLimits(budgets, spending)) {
+    const total = addCharges(spent.cheap, spent.strong);
     const amounts = [
-      { unit: 'usd', used: spent.costUsd, needed: charge.costUsd },
-      { unit: 'tokens', used: countBudgetTokens(spent), needed: countBudgetTokens(charge) },
+      { unit: 'usd', used: total.costUsd, needed: charge.costUsd },
+      { unit: 'tokens', used: countBudgetTokens(total), needed: countBudgetTokens(charge) },
     ] as const;
     for (const { unit, used, needed } of amounts) {
-      const limit = budget[period][unit];
-      if (used + needed <= limit) continue;
+      if (used + needed <= limit[unit]) continue;
       const format = (amount: number) => (unit === 'usd' ? `$${amount.toFixed(4)}` : `${amount} tokens`);
       return {
         reason: 'budget_exceeded',
-        message: `the LLM budget for ${period === 'perDay' ? 'today' : 'this incident'} does not cover another call: ${format(used)} of ${format(limit)} used, and up to ${format(needed)} needed`,
-        hint: `Raise budget.${period}.${unit} in the llm setting${period === 'perDay' ? ', or wait until 00:00 UTC' : ''}.`,
+        message: `the LLM budget for ${name} does not cover another call: ${format(used)} of ${format(limit[unit])} used, and up to ${format(needed)} needed`,
+        hint: `Raise ${setting}.${unit} in the llm setting${isDaily ? ', or wait until 00:00 UTC' : ''}.`,
       };
     }
   }

@@ -1,6 +1,5 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
-import type { LlmSettings } from '../../contracts/config/llm.ts';
 import type {
   Demotion,
   LlmCall,
@@ -15,11 +14,15 @@ import type { Key, Store } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { schemas, upsertItem } from '../platform/store/schemas.ts';
-import { addCharges, addTotals, checkBudget, emptyCounter, noCharge } from './cost.ts';
+import { addCharges, addTotals, type Budgets, checkBudget, emptyCounter, noCharge } from './cost.ts';
 
 /** A call record. `seq` is assigned when it is first saved. */
 export type CallDraft = Omit<LlmCall, 'seq'> & { seq?: number };
+type Payer = Pick<LlmCall, 'tenant' | 'incident' | 'question' | 'at'>;
 type SaveResult = { ok: true; call: LlmCall } | { ok: false; failure: LlmFailure };
+
+/** Stands in for an incident's ID in a day's usage by all questions outside incidents. */
+export const questionsShareId = 'questions';
 
 /** All calls of a tenant update the same daily counter, so conflicts are common during an alert storm. */
 const maxAttempts = 100;
@@ -29,14 +32,14 @@ const maxRefusals = 100;
  * Saves a call record and applies the change in its charge to the usage counters, in one transaction. The counters
  * therefore always equal the sum of the records. A call belongs to the day on which it started.
  *
- * @param budget - If given, nothing is saved unless the change fits.
+ * @param budgets - If given, nothing is saved unless the change fits.
  * @throws MendgateError `Contended` if every attempt conflicts.
  */
-export async function saveCall(store: Store, draft: CallDraft, budget?: LlmSettings['budget']): Promise<SaveResult> {
+export async function saveCall(store: Store, draft: CallDraft, budgets?: Budgets): Promise<SaveResult> {
   for (let attempt = 0; attempt < maxAttempts; attempt++) {
     if (attempt > 0) await store.backOff?.(attempt);
     try {
-      const result = await trySaveCall(store, draft, budget);
+      const result = await trySaveCall(store, draft, budgets);
       if (result !== undefined) return result;
     } catch (error) {
       if (!(error instanceof MendgateError && error.code === 'Contended')) throw error;
@@ -45,28 +48,22 @@ export async function saveCall(store: Store, draft: CallDraft, budget?: LlmSetti
   throw new MendgateError('Contended', 'too many concurrent updates to the LLM budget', 'Wait and retry.');
 }
 
-async function trySaveCall(
-  store: Store,
-  draft: CallDraft,
-  budget?: LlmSettings['budget'],
-): Promise<SaveResult | undefined> {
-  const { tenant, incident, tier } = draft;
-  const day = draft.at.slice(0, 10);
-  const [previous, perIncident, perDay, share] = await Promise.all([
+async function trySaveCall(store: Store, draft: CallDraft, budgets?: Budgets): Promise<SaveResult | undefined> {
+  const { tenant, incident, tier, question } = draft;
+  const [previous, { counters, own, spending }, share] = await Promise.all([
     draft.seq === undefined ? undefined : loadItem(store, schemas.llmCall, keys.llmCall(tenant, incident, draft.seq)),
-    loadCounter(store, keys.llmIncidentUsage(tenant, incident)),
-    loadCounter(store, keys.llmDayUsage(tenant, day)),
-    loadCounter(store, keys.llmShare(tenant, day, incident)),
+    loadSpending(store, draft),
+    loadCounter(store, keys.llmShare(tenant, draft.at.slice(0, 10), question ? questionsShareId : incident)),
   ]);
   const change = { ...addCharges(draft, previous?.value ?? noCharge, -1), calls: previous === undefined ? 1 : 0 };
-  const failure = budget && checkBudget(budget, { perIncident: perIncident.value, perDay: perDay.value }, change);
+  const failure = budgets && checkBudget(budgets, spending, change);
   if (failure !== undefined) return { ok: false, failure };
-  const call = { ...draft, seq: draft.seq ?? countCalls(perIncident.value) + 1 };
-  // The incident's counter numbers its calls. The other two are reported as usage, which a recording does not cause.
-  const counters = isRecording(draft.model) ? [perIncident] : [perIncident, perDay, share];
+  const call = { ...draft, seq: draft.seq ?? countCalls(own.value) + 1 };
+  // The incident's counter numbers its calls. The others are reported as usage, which a recording does not cause.
+  const changed = isRecording(draft.model) ? [own] : [...counters, share];
   const { ok } = await store.write([
     upsertItem(schemas.llmCall, keys.llmCall(tenant, incident, call.seq), previous, call),
-    ...counters.map(({ key, stored, value }) =>
+    ...changed.map(({ key, stored, value }) =>
       upsertItem(schemas.llmCounter, key, stored, { ...value, [tier]: addTotals(value[tier], change) }),
     ),
   ]);
@@ -74,17 +71,28 @@ async function trySaveCall(
 }
 
 /** Says why the budget would not cover a further charge now, if it would not. It reserves nothing. */
-export async function checkCharge(
+export const checkCharge = async (
   store: Store,
-  { tenant, incident, at }: Pick<LlmCall, 'tenant' | 'incident' | 'at'>,
-  budget: LlmSettings['budget'],
+  payer: Payer,
+  budgets: Budgets,
   charge: LlmCharge,
-): Promise<LlmFailure | undefined> {
-  const [perIncident, perDay] = await Promise.all([
+): Promise<LlmFailure | undefined> => checkBudget(budgets, (await loadSpending(store, payer)).spending, charge);
+
+/** Loads the counters that limit a call. `own` is that of the incident or thread. */
+async function loadSpending(store: Store, { tenant, incident, at, question }: Payer) {
+  const day = at.slice(0, 10);
+  const counters = await Promise.all([
     loadCounter(store, keys.llmIncidentUsage(tenant, incident)),
-    loadCounter(store, keys.llmDayUsage(tenant, at.slice(0, 10))),
+    loadCounter(store, keys.llmDayUsage(tenant, day)),
+    question && loadCounter(store, keys.llmQuestionUsage(tenant, incident, question.id)),
+    question && loadCounter(store, keys.llmUserUsage(tenant, day, question.by)),
   ]);
-  return checkBudget(budget, { perIncident: perIncident.value, perDay: perDay.value }, charge);
+  const [own, perDay, perQuestion, perUser] = counters;
+  return {
+    own,
+    counters: counters.filter((counter) => counter !== undefined),
+    spending: { perIncident: own.value, perDay: perDay.value, perQuestion: perQuestion?.value, perUser: perUser?.value },
+  };
 }
 
 const countCalls = ({ cheap, strong }: LlmCounter) => cheap.calls + strong.calls;

@@ -6,6 +6,7 @@ import { keys, llmBudgetPartition, prefixes } from '../platform/store/keys.ts';
 import { loadItem, loadItems } from '../platform/store/read.ts';
 import { type Stored, schemas } from '../platform/store/schemas.ts';
 import { addTotals, emptyCounter, roundUsd } from './cost.ts';
+import { questionsShareId } from './ledger.ts';
 
 const maxReportedIncidents = 20;
 
@@ -43,7 +44,9 @@ export async function readUsageReport(
     }),
   );
   const allShares = days.flatMap(({ shares }) => shares);
-  const incidents = [...Map.groupBy(allShares, ({ key }) => key.sk.slice(prefixes.llmShare.length))]
+  const byPayer = Map.groupBy(allShares, ({ key }) => key.sk.slice(prefixes.llmShare.length));
+  const incidents = [...byPayer]
+    .filter(([incident]) => incident !== questionsShareId)
     .map(([incident, shares]) => ({ incident, usage: sumUsage(shares) }))
     .toSorted(
       ({ usage: a }, { usage: b }) =>
@@ -52,6 +55,7 @@ export async function readUsageReport(
   return {
     usage: sumUsage(allShares),
     days: days.map(({ day, shares }) => ({ day, usage: sumUsage(shares) })),
+    questions: sumUsage(byPayer.get(questionsShareId) ?? []),
     incidents: incidents.slice(0, maxReportedIncidents),
   };
 }

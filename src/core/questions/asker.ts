@@ -33,7 +33,8 @@ export async function loadAsker(
   return { user, limit: await findLimit(store, incident, user) };
 }
 
-async function authenticateAgain(
+/** Returns the asker with the rights that they have now, or undefined if their sign-in has ended. */
+export async function authenticateAgain(
   store: Store,
   tenant: string,
   origin: QuestionOrigin,

@@ -10,11 +10,15 @@ import { createItem, schemas } from '../platform/store/schemas.ts';
 /** Identifies a question. */
 export interface QuestionRef {
   tenant: string;
+  /** The ID of the incident or, outside one, of the private thread. */
   incident: string;
   question: string;
 }
 /** Identifies the incident of a question. */
 export type IncidentRef = Omit<QuestionRef, 'question'>;
+
+/** The list of a thread's questions is not paginated, so its size is limited. */
+export const maxQuestions = 100;
 
 /** Loads a question and its origin. Both are undefined for an unknown question. */
 export async function loadQuestion(store: Store, { tenant, incident, question }: QuestionRef) {
@@ -31,8 +35,11 @@ export async function listOrigins(store: Store, { tenant, incident }: IncidentRe
   return (await loadItems(store, schemas.questionOrigin, pk, prefixes.questionOrigin)).map(({ value }) => value);
 }
 
+/** A question with what only one outside an incident has. */
+export type StoredQuestion = Question & Pick<QuestionRecord, 'overview' | 'projects'>;
+
 /** Lists the questions to the LLM as users see them, oldest first. */
-export async function listQuestions(store: Store, ref: IncidentRef, now: Instant): Promise<Question[]> {
+export async function listQuestions(store: Store, ref: IncidentRef, now: Instant): Promise<StoredQuestion[]> {
   const records = await listItems(store, schemas.question, llmPartition(ref.tenant, ref.incident), prefixes.question);
   const origins = new Map((await listOrigins(store, ref)).map((origin) => [origin.question, origin]));
   return records.map(({ value }) => toQuestion(value, origins.get(value.id), now)).sort(compareByTime);
@@ -45,7 +52,7 @@ export function toQuestion(
   { hasFix, ...stored }: QuestionRecord,
   origin: QuestionOrigin | undefined,
   now: Instant,
-): Question {
+): StoredQuestion {
   const record = origin
     ? { ...stored, text: origin.text, by: origin.by, at: origin.at }
     : { ...stored, notes: [unverifiedNote, ...(stored.notes ?? [])] };
@@ -66,6 +73,17 @@ function describePlan(origin: QuestionOrigin, now: Instant): QuestionPlan {
   return isFixOverdue(origin, now)
     ? { status: 'refused', message: 'The proposed fix could not be checked. Ask again.' }
     : { status: 'checking', message: 'The proposed fix is being checked.' };
+}
+
+/** Builds the writes that store and queue a new question. */
+export function createQuestion(ref: QuestionRef, origin: QuestionOrigin): Write[] {
+  const { tenant, incident, question: id } = ref;
+  const { text, by, at } = origin;
+  return [
+    createItem(schemas.question, keys.question(tenant, incident, id), { id, text, by, at, status: 'pending' }),
+    createItem(schemas.questionOrigin, keys.questionOrigin(tenant, incident, id), origin),
+    queueQuestion(ref, 'asked', at),
+  ];
 }
 
 /** Builds the outbox row that makes `advanceQuestion` run. The LLM worker can write only the one for `answered`. */

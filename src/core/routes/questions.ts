@@ -1,5 +1,6 @@
 import { askQuestion, listThread } from '../questions/incident/thread.ts';
 import { requireIncident } from '../incidents/transitions.ts';
+import { askPrivately, listThreads, loadThread, nameThread, requireThread } from '../questions/private/threads.ts';
 import { defineHandlers, ok } from './handler.ts';
 
 /** Handlers for questions. One to the LLM is only queued; `process-llm-job` answers it. */
@@ -13,4 +14,13 @@ export const questionHandlers = defineHandlers('questions', {
     await requireIncident(store, ref);
     return ok({ items: await listThread(store, ref, clock.now()) });
   },
+  'ask-private-question': async (ports, { user, body: { text, thread: continued } }) => {
+    const question = ports.ids.next();
+    if (continued !== undefined) await requireThread(ports.store, user, continued);
+    const asked = { thread: continued ?? nameThread(ports.clock.now(), question), question };
+    await askPrivately(ports, user, asked, { text });
+    return { status: 202, body: asked };
+  },
+  'list-private-threads': async ({ store }, { user }) => ok({ items: await listThreads(store, user) }),
+  'get-private-thread': async (ports, { user, params }) => ok(await loadThread(ports, user, params.thread)),
 });

@@ -4,7 +4,7 @@ import type { LlmJob } from '../../contracts/llm/reasoning.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { saveSuggestion } from '../drafting/jobs.ts';
 import { indexIncident } from '../incidents/past-incidents.ts';
-import { advanceQuestion } from '../questions/ask.ts';
+import { advanceQuestion } from '../questions/advance.ts';
 import { reconcileIncident } from '../incidents/reconcile.ts';
 import { restartIncident, resumeAfterUpgrade } from '../incidents/restart.ts';
 import { resumeIfLost } from '../incidents/resume.ts';

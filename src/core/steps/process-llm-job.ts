@@ -4,7 +4,9 @@ import { EnhancementJob } from '../../contracts/probes/schedule.ts';
 import { suggestRunbook } from '../drafting/suggest.ts';
 import { getTriageBasis, needsTriage } from '../incidents/answers/triage.ts';
 import { loadIncidentDetails } from '../incidents/details.ts';
-import { processQuestion } from '../questions/incident/answer.ts';
+import { answerAboutIncident } from '../questions/incident/answer.ts';
+import { answerPrivately } from '../questions/private/answer.ts';
+import { processQuestion } from '../questions/process.ts';
 import { selectRelevantFindings } from '../incidents/relevant-findings.ts';
 import { requireIncident } from '../incidents/transitions.ts';
 import { maySendLogs } from '../knowledge/log-documents.ts';
@@ -25,7 +27,8 @@ export const processLlmJob = defineStep({
   input: LlmJob.or(EnhancementJob),
   async run(ports, job) {
     if (job.kind === 'probe-report') await processEnhancement(ports, job);
-    else if (job.kind === 'question') await processQuestion(ports, job);
+    else if (job.kind === 'question') await processQuestion(ports, job, answerAboutIncident);
+    else if (job.kind === 'private-question') await processQuestion(ports, { ...job, incident: job.thread }, answerPrivately);
     else {
       const incident = (await requireIncident(ports.store, job)).value;
       if (job.kind === 'summary' && ports.llm.models !== undefined) await storeTriage(ports, incident);

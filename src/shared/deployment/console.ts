@@ -7,6 +7,8 @@ export const consolePaths = [
   '/incidents/:incident',
   '/incidents/:incident/:tab',
   '/approvals',
+  '/ask',
+  '/ask/:thread',
   '/executions',
   '/executions/:incident/:execution',
   '/changes',

@@ -32,7 +32,7 @@ const formatLead = ({ address }: Lead): string => (address.ref ? formatAwsRef(ad
 export async function followToAws(
   aws: Aws,
   record: ClusterStateRecord,
-  { id, project, workload, resource }: Incident,
+  { id, project, workload, resource }: Pick<Incident, 'id' | 'project' | 'workload' | 'resource'>,
   { namespace }: Scope,
 ): Promise<ClusterStateRecord> {
   const leads = listLeads(record, namespace, workload ?? resource?.name);

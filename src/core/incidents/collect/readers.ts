@@ -48,6 +48,7 @@ export interface TargetReader {
 }
 
 type ResourcePorts = Pick<Ports, 'store' | 'settings' | 'clusters' | 'aws' | 'evidence'>;
+type Place = Pick<Incident, 'tenant' | 'id' | 'project' | 'cluster' | 'namespace' | 'workload' | 'resource' | 'located'>;
 /** The ports that reading any kind of target needs. */
 export type TargetPorts = ResourcePorts & ProbePorts;
 /** `session` names the reader in audit logs. Only `createRefresh` adds to a cluster's history, and `clock` to that of AWS. */
@@ -67,7 +68,7 @@ export const openOutsideCluster = (ports: TargetPorts, incident: Incident, optio
   openService(ports, incident, options) ?? openAwsResource(ports, incident, options);
 
 /** Opens the AWS resource or cluster that an action is called on. Its callers need no permission to run probes. */
-export const openResource = async (ports: ResourcePorts, incident: Incident, options: ReadOptions) =>
+export const openResource = async (ports: ResourcePorts, incident: Place, options: ReadOptions) =>
   openAwsResource(ports, incident, options) ?? openCluster(ports, incident, options);
 
 function openService(ports: TargetPorts, incident: Incident, { at }: ReadOptions): TargetReader | undefined {
@@ -81,7 +82,7 @@ function openService(ports: TargetPorts, incident: Incident, { at }: ReadOptions
 
 function openAwsResource(
   ports: ResourcePorts,
-  { tenant, id, resource, located, cluster, namespace }: Incident,
+  { tenant, id, resource, located, cluster, namespace }: Place,
   { session, at, clock }: ReadOptions,
 ): TargetReader | undefined {
   const { aws, store } = ports;
@@ -111,7 +112,7 @@ function openAwsResource(
 
 async function openCluster(
   ports: ResourcePorts,
-  incident: Incident,
+  incident: Place,
   { session, at, createRefresh, clock }: ReadOptions,
 ): Promise<TargetReader> {
   const source = requireCluster(incident);

@@ -75,6 +75,13 @@ export async function deleteContent(
   return items.filter((item) => !isDue(item));
 }
 
+/** Deletes what the questions of a private thread have stored, unless it has changed since it was listed. */
+export async function deleteQuestions(store: Store, tenant: string, { pk, sk: id, rev }: Item): Promise<void> {
+  if ((await store.get({ pk, sk: id }))?.rev !== rev) return;
+  for (const partition of [llmPartition(tenant, id), incidentPartition(tenant, id), keys.scanUsage(tenant, id).pk])
+    await deleteItems(store, await readPartition(store, partition));
+}
+
 /**
  * Deletes an object unless another incident needs it. Each incident needs the payloads of its alerts. Evidence is left
  * to an incident that expires later, which then deletes it. An erasure deletes evidence regardless, because it is how a

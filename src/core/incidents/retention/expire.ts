@@ -12,7 +12,7 @@ import { indexes, keys, prefixes } from '../../platform/store/keys.ts';
 import { iterateIndex, iterateList, loadItem, parseList } from '../../platform/store/read.ts';
 import { createItem, deleteItem, parseItem, schemas, upsertItem } from '../../platform/store/schemas.ts';
 import { hasTemporaryChangeSince } from '../../temporary-changes/records.ts';
-import { type DeletionPorts, deleteContent, deleteItems, isInUse, releaseObject } from './delete-content.ts';
+import { type DeletionPorts, deleteContent, deleteItems, deleteQuestions, isInUse, releaseObject } from './delete-content.ts';
 import { completeErasure, immediately } from './erase.ts';
 import { lifetimes, type Period } from './lifetimes.ts';
 
@@ -86,6 +86,7 @@ async function deleteAgedRecords(
     for await (const item of iterateIndex(store, { list: list(tenant), ...query })) {
       if ((getTime && getTime(item) > cutoff) || deleted >= 100) break;
       if (item.type === schemas.deadLetter.type) await releaseObject(ports, String(item.body.raw));
+      if (item.type === schemas.privateThread.type) await deleteQuestions(store, tenant, item);
       // The index can be behind, and a record that has changed is not due.
       if ((await store.write([{ remove: { pk: item.pk, sk: item.sk }, when: item.rev }])).ok) deleted += 1;
     }

@@ -78,6 +78,7 @@ export const lifetimes: Readonly<Record<keyof typeof schemas, Lifetime>> = {
   sharedRead: { after: 'evidence', list: byAge('READ') },
   sentRequests: { after: 'evidence', list: byAge('REQUESTS') },
   turns: { after: 'evidence', list: byAge('TURNS') },
+  privateThread: { after: 'evidence', list: byAge('PRIVATETHREAD') },
   report: { after: 'evidence', list: indexes.reports, getTime: getCreationTime },
   deadLetter: { after: 'evidence', list: indexes.deadLetters, getTime: getCreationTime },
   llmCounter: { after: 'incident', list: byAge('LLMUSAGE') },

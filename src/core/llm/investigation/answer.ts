@@ -1,4 +1,5 @@
 // Completes the short answer that a model writes, and checks it.
+import * as z from 'zod';
 import { isAwsResource } from '../../../contracts/common/resource.ts';
 import { WrittenAnswer } from '../../../contracts/llm/answer.ts';
 import {
@@ -39,6 +40,12 @@ export function createAnswerFormat(reads?: {
     },
   };
 }
+
+/** The format of an answer outside an incident, which has only statements. */
+export const statementsFormat: AnswerFormat<AgentAnswer> = {
+  schema: AgentAnswer,
+  written: { schema: z.object({ statements: WrittenAnswer.shape.statements }), complete: completeAnswer },
+};
 
 function completeAnswer(written: WrittenAnswer, observations: readonly Observation[]): AgentAnswer {
   const { severity, category, summary, likelyFalsePositive = false, title, object, lastingFix, ...rest } = written;

@@ -26,8 +26,8 @@ import { describeOutputs, describePlans, type PlanHistory } from '../plan-histor
 import { logsWithheld, omitLogQuotes } from '../without-logs.ts';
 import { fitSections, type Section, toSection, withShare } from './budget.ts';
 import { describeAwsEvidence } from './reads/aws/resources.ts';
-import { describeCluster } from './reads/cluster.ts';
-import type { ToolContext, ToolResult } from './reads/reader.ts';
+import { describeCluster, describeSignals } from './reads/cluster.ts';
+import { limitRecord, type ToolContext, type ToolResult } from './reads/reader.ts';
 import { describeReadScope, isInReadScope, isResourceInScope, type ReadScope } from './reads/scope.ts';
 import { listSignals, MetricType } from './reads/signals.ts';
 import { describeMcpServers } from './reads/sources/mcp.ts';
@@ -95,6 +95,27 @@ export async function collectInitialObservations(context: ToolContext, backgroun
   const distinct = keepFirst(sections, (section) => (section.type === 'context' ? section.text : section.from));
   const fitted = fitSections(distinct.map(mask), maxEvidenceLength);
   return [...fitted, ...describeHistory(background, sendLogs).map(mask)];
+}
+
+/** The room for evidence in the first request for a question outside an incident. */
+const maxTopicLength = 7000;
+
+/** Collects the evidence for a question outside an incident: its overview, and what the rules saw. Tools read the rest. */
+export async function collectTopicObservations(context: ToolContext, overview: readonly Section[]): Promise<ToolResult[]> {
+  const { subject, sendLogs } = context;
+  const rules = describeDiagnosis(sendLogs ? subject.diagnosis : omitLogQuotes(subject.diagnosis), subject.scope);
+  const signals = describeSignals(limitRecord(context));
+  const sections = [
+    describeScope(context, {}),
+    ...overview,
+    ...rules.main,
+    ...signals.abnormal,
+    ...withShare(describeAwsEvidence(context), 3000),
+    ...withShare(await describeMcpServers(context), 1000),
+    ...rules.gaps,
+    ...signals.available,
+  ];
+  return fitSections(sections.map(mask), maxTopicLength);
 }
 
 /** The diagnosis already tells users what could not be read for the first request. */

@@ -1,17 +1,19 @@
+import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { InvestigationResult, Observation, Statement } from '../../../contracts/llm/investigation.ts';
 import type { QuestionRecord } from '../../../contracts/llm/question.ts';
 import type { CitedText } from '../../../contracts/llm/reasoning.ts';
+import { joinSentences } from '../../../text/text.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import { type LlmPorts, loadContext } from '../client.ts';
 import { listNamedObjects, openLazily, readTargets } from '../fixes/read-targets.ts';
 import { createActionsTool } from '../fixes/tool.ts';
 import type { Configuration } from '../unknown-names.ts';
 import { conversationPrompts } from './agent.ts';
-import { createAnswerFormat } from './answer.ts';
+import { createAnswerFormat, statementsFormat } from './answer.ts';
 import { hashAccess, selectParent } from './continuation.ts';
 import type { ConversationRef } from './conversation.ts';
 import { describeGaps } from './gaps.ts';
-import { type AgentPause, describeLimit, runAgent } from './loop.ts';
+import { describeLimit, runAgent } from './loop.ts';
 import { checkQuote, toQuotation } from './quotations.ts';
 import type { ToolContext } from './reads/reader.ts';
 import { createReadTools } from './tools.ts';
@@ -20,6 +22,8 @@ import { sanitizeReply, validateFinding } from './validate.ts';
 /** A question, and what the model may use to answer it. */
 export interface QuestionTask extends ConversationRef {
   question: string;
+  /** Set for a question outside an incident: the user whose budget pays. The model then cannot propose a fix. */
+  payer?: string;
   /** The answered questions that the model may see with this one, oldest first. */
   earlier: { id: string; question: string; answer: string }[];
   /** Collects the evidence. A separate conversation needs the incident's records too. */
@@ -38,15 +42,20 @@ export interface QuestionResult extends Pick<QuestionRecord, 'answer' | 'failure
 /** Someone is waiting, and the worker has five minutes. */
 const timeLimitSeconds = 180;
 const maxEarlierAnswers = 3;
+const withoutIncident = 'There is no incident, so you cannot add a plan. If the user asks for a fix, say that they can open an incident.';
 const noAnswer = 'The evidence and the documents that were read do not answer this question.';
 
-/** Lets a model answer a question. A statement that cites no line of what the model read is left out. */
+/**
+ * Lets a model answer a question. A statement that cites no line of what the model read is left out.
+ *
+ * @throws MendgateError `Unavailable` while another attempt is at work, so that the job is repeated.
+ */
 export async function answerQuestion(
   ports: LlmPorts & Pick<Ports, 'timer'>,
   task: QuestionTask,
-): Promise<QuestionResult | AgentPause> {
-  const { tenant, incident, conversation, question, earlier, live } = task;
-  const reads = live && { subject: live.subject, open: openLazily(() => live) };
+): Promise<QuestionResult> {
+  const { tenant, incident, conversation, question, earlier, live, payer } = task;
+  const reads = live && !payer ? { subject: live.subject, open: openLazily(() => live) } : undefined;
   const context = await loadContext(ports, { tenant, incident, task: 'question' });
   const access = live && hashAccess(live);
   const parent =
@@ -62,22 +71,24 @@ export async function answerQuestion(
     timeLimitSeconds,
     sleep: (seconds) => ports.timer.sleep(seconds),
     task: 'question',
-    prompts: conversationPrompts,
+    ...(payer
+      ? { question: { id: conversation, by: payer }, prompts: ['investigation'], answer: statementsFormat }
+      : { prompts: conversationPrompts, answer: createAnswerFormat(reads) }),
     parent,
     message: {
       id: conversation,
       access,
       input: {
-        request: context.ok ? context.value.system : '',
+        request: joinSentences(context.ok && context.value.system, payer && withoutIncident),
         earlier: hasSeenEarlier ? [] : earlier.slice(-maxEarlierAnswers).map(({ id: _id, ...texts }) => texts),
         question,
       },
       observe: () => task.observe(parent === undefined),
     },
-    tools: live && reads ? [...createReadTools(live), createActionsTool(reads.subject)] : [],
-    answer: createAnswerFormat(reads),
+    tools: [...(live ? createReadTools(live) : []), ...(reads ? [createActionsTool(reads.subject)] : [])],
   });
-  if (result.status === 'paused') return result;
+  if (result.status === 'paused')
+    throw new MendgateError('Unavailable', 'another attempt is answering this question', 'The job will be repeated.');
   const { status, answer, observations } = result;
   if (answer === undefined) return { failure: result.failure ?? 'The model gave no answer. Ask again.', notes: [] };
   const statements = answer.statements.filter((statement, index) => !checkQuote(statement, index, observations));

@@ -245,9 +245,9 @@ export const renderPods = (objects: readonly KubeObject[]): string[] =>
     return `${formatObjectRef(pod)} ${state}, node ${pod.spec.nodeName ?? 'none'}${address}, containers: ${containers.join(', ')}`;
   });
 
-/** Formats one line per workload that lacks replicas or is scaled to zero, followed by the names of the others. */
-export function renderReplicas(objects: readonly KubeObject[]): string[] {
-  const workloads = objects.flatMap((object) => {
+/** Counts the ready and desired replicas of workloads. */
+export const countReplicas = (objects: readonly KubeObject[]) =>
+  objects.flatMap((object) => {
     const parsed = normalizeWorkload(object);
     if ('reason' in parsed) return [];
     const desired = parsed.value.spec.replicas ?? 1;
@@ -255,6 +255,10 @@ export function renderReplicas(objects: readonly KubeObject[]): string[] {
     const ready = Number(readyReplicas ?? numberReady ?? 0);
     return [{ object, ready, desired, share: ready / Math.max(1, desired) }];
   });
+
+/** Formats one line per workload that lacks replicas or is scaled to zero, followed by the names of the others. */
+export function renderReplicas(objects: readonly KubeObject[]): string[] {
+  const workloads = countReplicas(objects);
   const complete = workloads.filter(({ share }) => share >= 1).map(({ object }) => object);
   return [
     ...workloads

@@ -15,7 +15,7 @@ import { assertDecidable } from '../../approvals/decisions.ts';
 import { getApprovalRequest, requireProposal } from '../../approvals/requests.ts';
 import { noSecrets, submitDecision } from '../../approvals/submit.ts';
 import { loadApprovalDetails } from '../../incidents/approval-details.ts';
-import { confirmQuestion } from '../../questions/ask.ts';
+import { confirmQuestion } from '../../questions/incident/ask.ts';
 import { loadQuestion } from '../../questions/store.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import { sanitize, sanitizeVerbatim } from '../sanitize.ts';

@@ -1,14 +1,16 @@
+import type { Principal } from '../../../contracts/auth/principal.ts';
 import type { User } from '../../../contracts/auth/user.ts';
 import type { Channel } from '../../../contracts/channels/channel.ts';
 import { type SlackApp, SlackMention, type SlackReply } from '../../../contracts/channels/slack.ts';
-import { formatIssues, MendgateError } from '../../../contracts/common/errors.ts';
-import { addSeconds } from '../../../contracts/common/time.ts';
+import { type ErrorCode, formatIssues, MendgateError } from '../../../contracts/common/errors.ts';
+import { addSeconds, toInstant } from '../../../contracts/common/time.ts';
 import { QuestionRequest } from '../../../contracts/llm/question.ts';
 import { canAccessProject } from '../../../contracts/tenancy/project.ts';
 import { describeCredential } from '../../../views/auth/principal.ts';
 import { canApprove } from '../../approvals/approvers.ts';
 import { loadQuestion, type QuestionRef } from '../../questions/store.ts';
 import { askQuestion } from '../../questions/incident/thread.ts';
+import { askPrivately, nameThread } from '../../questions/private/threads.ts';
 import { requireIncident } from '../../incidents/transitions.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Store } from '../../platform/ports/storage.ts';
@@ -17,7 +19,7 @@ import { keys } from '../../platform/store/keys.ts';
 import { loadItem } from '../../platform/store/read.ts';
 import { createItem, schemas } from '../../platform/store/schemas.ts';
 import { sanitize, sanitizeVerbatim } from '../sanitize.ts';
-import { listSlackChannels } from './channels.ts';
+import { listChannels, listSlackChannels } from './channels.ts';
 import { isInChannelProjects } from './message.ts';
 import { findLinkedUser, loadSlackAccount } from './slack-accounts.ts';
 
@@ -30,10 +32,15 @@ const offerToLink: SlackReply = {
   text: 'Nothing was asked: your Slack account is not linked to a Mendgate user. Link it, and then ask again.',
   confirm: { label: 'Link account', code: 'link' },
 };
+/** A click counts only in a conversation that a channel posts to. */
+const linkElsewhere: SlackReply = {
+  text: 'Nothing was asked: your Slack account is not linked to a Mendgate user. To link it, mention me in a channel that gets my notifications.',
+};
+const refusals: readonly ErrorCode[] = ['NotFound', 'Unprocessable', 'Forbidden', 'Conflict', 'Throttled'];
 
 /**
- * Turns a mention of the app in an incident's thread into a question, and ignores every other event. A refusal is shown
- * only to the sender. Slack repeats an event that is not acknowledged within three seconds; a repeat has no effect.
+ * Turns a mention of the app into a question, and ignores every other event. Outside an incident's thread, only the sender
+ * sees the answer, as with every refusal. Slack repeats an event that is not acknowledged within three seconds; a repeat has no effect.
  */
 export async function handleSlackEvent(ports: MentionPorts, app: SlackApp, payload: unknown): Promise<void> {
   const mention = SlackMention.safeParse(payload).data;
@@ -41,11 +48,14 @@ export async function handleSlackEvent(ports: MentionPorts, app: SlackApp, paylo
   const { store } = ports;
   const { event } = mention;
   const channels = await listSlackChannels(store, app, event.channel);
-  if (channels.length === 0) return;
+  const usesApp = ({ spec }: Channel) => spec.type === 'slack' && spec.credential === app.credential;
+  if (channels.length === 0 && !(await listChannels(store, app.tenant)).some(usesApp)) return;
   const id = `${event.user_team ?? event.team ?? mention.team_id}-${event.user}`;
   const { account } = await loadSlackAccount(store, app.tenant, id);
   const user = await findLinkedUser(ports, app.tenant, account);
-  const reply = user ? await ask(ports, { mention, channels, user, account: id }) : offerToLink;
+  const unlinked = channels.length > 0 ? offerToLink : linkElsewhere;
+  const credential = { method: 'slack', id } as const;
+  const reply = user ? await ask(ports, { ...mention, app, channels, user: { ...user, credential } }) : unlinked;
   if (reply === undefined || !(await recordReply(ports, app.tenant, deriveId('mention', id, event.ts)))) return;
   await ports.channels.replyInSlack(app, { channel: event.channel, user: event.user, thread: event.thread_ts }, reply);
 }
@@ -57,44 +67,59 @@ async function recordReply({ store, clock }: MentionPorts, tenant: string, id: s
   return (await store.write([createItem(schemas.idempotency, keys.idempotency(tenant, id), record)])).ok;
 }
 
-/** Returns what to tell the sender, unless the LLM will answer in the thread. */
-async function ask(
-  ports: MentionPorts,
-  { mention, channels, user, account }: { mention: SlackMention; channels: Channel[]; user: User; account: string },
-): Promise<SlackReply | undefined> {
-  const { tenant } = user;
-  const { channel: conversation, thread_ts: root = '', ts, text } = mention.event;
-  const thread = (await loadItem(ports.store, schemas.slackThread, keys.slackThread(tenant, conversation, root)))
-    ?.value;
+/** A mention by a linked user. `channels` are those that post to its conversation. */
+interface Mention extends SlackMention {
+  app: SlackApp;
+  channels: Channel[];
+  user: Principal;
+}
+
+/** Returns what to tell the sender, unless an answer will follow. */
+async function ask(ports: MentionPorts, mention: Mention): Promise<SlackReply | undefined> {
+  const { event, channels, user } = mention;
+  const request = QuestionRequest.safeParse({ text: toPlainText(event.text) });
+  if (!request.success) return { text: `Could not ask: ${formatIssues(request.error)}.` };
+  const key = keys.slackThread(user.tenant, event.channel, event.thread_ts ?? '');
+  const thread = (await loadItem(ports.store, schemas.slackThread, key))?.value;
   const channel = channels.find(({ name }) => name === thread?.channel);
-  if (thread === undefined || channel === undefined)
-    return { text: 'Mention me in the thread of an incident to ask about it.' };
+  const attributed = { ...ports, store: { ...ports.store, via: describeCredential({ method: 'slack' }) } };
   try {
-    const ref = { tenant, incident: thread.incident, question: deriveId(conversation, ts) };
-    const { project } = (await requireIncident(ports.store, ref)).value;
-    if (!canApprove(user) || !canAccessProject(user, project))
-      return { text: 'Only approvers with access to this incident can ask about it.' };
-    // Everyone in the channel reads the answer, whether or not they are users.
-    if (mention.is_ext_shared_channel)
-      return { text: 'This channel is shared with another organization. Ask in the console instead.' };
-    if (!isInChannelProjects(channel, project))
-      return { text: "This channel is not for the incident's project. Ask in the console instead." };
-    const request = QuestionRequest.safeParse({ text: toPlainText(text) });
-    if (!request.success) return { text: `Could not ask: ${formatIssues(request.error)}.` };
-    const credential = { method: 'slack', id: account } as const;
-    const store = { ...ports.store, via: describeCredential(credential) };
-    const question = { ...request.data, channel: channel.name };
-    const { to } = await askQuestion({ ...ports, store }, { ...user, credential }, ref, question);
-    return to ? { text: sanitize(`Sent to ${to}. The answer will appear on the request for approval.`) } : undefined;
+    return await (thread && channel
+      ? askInThread(attributed, mention, { incident: thread.incident, channel }, request.data.text)
+      : askOutsideIncident(attributed, mention, request.data.text));
   } catch (error) {
     // Slack repeats the event after any other error.
-    if (
-      !(error instanceof MendgateError) ||
-      !['NotFound', 'Unprocessable', 'Forbidden', 'Conflict'].includes(error.code)
-    )
-      throw error;
+    if (!(error instanceof MendgateError && refusals.includes(error.code))) throw error;
     return { text: sanitize(`Could not ask: ${error.message}. ${error.hint}`) };
   }
+}
+
+async function askInThread(
+  ports: MentionPorts,
+  { event, user, is_ext_shared_channel: isShared }: Mention,
+  { incident, channel }: { incident: string; channel: Channel },
+  text: string,
+): Promise<SlackReply | undefined> {
+  const ref = { tenant: user.tenant, incident, question: deriveId(event.channel, event.ts) };
+  const { project } = (await requireIncident(ports.store, ref)).value;
+  if (!canApprove(user) || !canAccessProject(user, project))
+    return { text: 'Only approvers with access to this incident can ask about it.' };
+  // Everyone in the channel reads the answer, whether or not they are users.
+  if (isShared) return { text: 'This channel is shared with another organization. Ask in the console instead.' };
+  if (!isInChannelProjects(channel, project))
+    return { text: "This channel is not for the incident's project. Ask in the console instead." };
+  const { to } = await askQuestion(ports, user, ref, { text, channel: channel.name });
+  return to ? { text: sanitize(`Sent to ${to}. The answer will appear on the request for approval.`) } : undefined;
+}
+
+/** A user's mentions in one Slack thread are one private thread. */
+async function askOutsideIncident(ports: MentionPorts, { event, app, user }: Mention, text: string) {
+  if (!canApprove(user)) return { text: 'Only approvers can ask questions.' };
+  const { channel, ts, thread_ts: root = ts } = event;
+  const thread = nameThread(toInstant(Number(root) * 1000), user.tenant, user.id, channel, root);
+  const slack = { credential: app.credential, channel, user: event.user, thread: event.thread_ts };
+  await askPrivately(ports, user, { thread, question: deriveId(channel, ts) }, { text, slack });
+  return undefined;
 }
 
 /**

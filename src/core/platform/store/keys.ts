@@ -65,6 +65,8 @@ export const keys = {
   question: (tenant: string, incident: string, id: string) =>
     buildKey(llmPartition(tenant, incident), `QUESTION#${id}`),
   questionOrigin: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `ASKED#${id}`),
+  /** `asker` identifies whoever may read the thread. */
+  privateThread: (tenant: string, asker: string, id: string) => buildKey(`${tenant}#ASKER#${asker}`, id),
   episode: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `EPISODE#${id}`),
   /** A generated episode has no incident and no audit log, so it must not be in an incident's partition. */
   llmEdits: (tenant: string, incident: string, proposal: string) =>
@@ -206,9 +208,12 @@ export const keys = {
   /** It has its own partition, because both collection and LLM functions write it. */
   scanUsage: (tenant: string, incident: string) => buildKey(`${tenant}#SCAN#${incident}`, 'USAGE'),
   llmIncidentUsage: (tenant: string, incident: string) => buildKey(llmPartition(tenant, incident), 'USAGE'),
+  llmQuestionUsage: (tenant: string, thread: string, question: string) =>
+    buildKey(llmPartition(tenant, thread), `USAGE#${question}`),
   llmInvestigation: (tenant: string, incident: string, answerId: string) =>
     buildKey(llmPartition(tenant, incident), `${prefixes.llmInvestigation}${answerId}`),
   llmDayUsage: (tenant: string, day: string) => buildKey(llmBudgetPartition(tenant, day), 'USAGE'),
+  llmUserUsage: (tenant: string, day: string, user: string) => buildKey(llmBudgetPartition(tenant, day), `USER#${user}`),
   /** An incident's share of a day's usage. */
   llmShare: (tenant: string, day: string, incident: string) =>
     buildKey(llmBudgetPartition(tenant, day), `SHARE#${incident}`),

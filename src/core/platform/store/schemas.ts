@@ -45,6 +45,7 @@ import { AutonomyDecision, Strategy, StrategyVersion } from '../../../contracts/
 import { LlmCall, LlmCounter, LlmHealth } from '../../../contracts/llm/call.ts';
 import { ConversationEntry } from '../../../contracts/llm/conversation.ts';
 import { InvestigationResult } from '../../../contracts/llm/investigation.ts';
+import { PrivateThread } from '../../../contracts/llm/private-thread.ts';
 import { QuestionOrigin, QuestionRecord } from '../../../contracts/llm/question.ts';
 import { LlmTriageResult, Reasoning } from '../../../contracts/llm/reasoning.ts';
 import { LlmTurns, QueuedReview } from '../../../contracts/llm/turns.ts';
@@ -211,6 +212,9 @@ export const schemas = {
   llmTriage: defineSchema('LLMTRIAGE', LlmTriageResult),
   question: defineSchema('QUESTION', QuestionRecord),
   questionOrigin: defineSchema('ASKED', QuestionOrigin),
+  privateThread: defineSchema('PRIVATETHREAD', PrivateThread, ({ updatedAt }, key) =>
+    listByAge('PRIVATETHREAD', key, updatedAt),
+  ),
   decision: defineSchema('DECISION', Decision),
   authorization: defineSchema('AUTHORIZATION', Authorization),
   veto: defineMark('VETO'),

@@ -2,11 +2,10 @@ import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { notConfigured } from '../../../contracts/llm/call.ts';
 import type { Observation } from '../../../contracts/llm/investigation.ts';
-import type { QuestionOrigin, QuestionRecord } from '../../../contracts/llm/question.ts';
+import type { QuestionOrigin } from '../../../contracts/llm/question.ts';
 import { maySendLogs } from '../../knowledge/log-documents.ts';
-import { type SearchPorts, searchKnowledge } from '../../knowledge/retrieval/search.ts';
+import { searchKnowledge } from '../../knowledge/retrieval/search.ts';
 import { isSimulatedIncident } from '../../learning/fixes.ts';
-import type { LlmPorts } from '../../llm/client.ts';
 import { collectInitialObservations } from '../../llm/investigation/context.ts';
 import { answerQuestion, type QuestionResult } from '../../llm/investigation/question.ts';
 import { openReadContext } from '../../llm/investigation/reads/open.ts';
@@ -14,9 +13,6 @@ import type { ToolContext } from '../../llm/investigation/reads/reader.ts';
 import { sanitizeReply } from '../../llm/investigation/validate.ts';
 import { listSources, listStatusSources } from '../../llm/sources.ts';
 import { loadConfiguration, readConfiguration } from '../../llm/unknown-names.ts';
-import type { Ports } from '../../platform/ports/ports.ts';
-import { keys } from '../../platform/store/keys.ts';
-import { createItem, schemas, updateItem } from '../../platform/store/schemas.ts';
 import { openResource } from '../../incidents/collect/readers.ts';
 import { loadIncidentDetails } from '../../incidents/details.ts';
 import { loadBackground } from '../../incidents/proposals/background.ts';
@@ -24,52 +20,22 @@ import { listCitations, toCitation } from '../../incidents/proposals/citations.t
 import { selectRelevantFindings } from '../../incidents/relevant-findings.ts';
 import { requireIncident } from '../../incidents/transitions.ts';
 import { type Asker, loadAsker, selectEarlierQuestions } from '../asker.ts';
-import { listOrigins, listQuestions, loadQuestion, type QuestionRef, queueQuestion } from '../store.ts';
-
-type AnswerPorts = LlmPorts &
-  SearchPorts &
-  Pick<Ports, 'timer' | 'objects' | 'clusters' | 'aws' | 'inventory' | 'evidence' | 'secrets' | 'git' | 'parser'>;
+import type { AnswerPorts } from '../process.ts';
+import { listOrigins, listQuestions, type QuestionRef } from '../store.ts';
 
 /** Applies separately to the incident's passages and to those found for the question. */
 const maxPassages = 4;
 
-/**
- * Answers a pending question. It writes only to the LLM partitions.
- *
- * @throws MendgateError `Unavailable` while another attempt is at work, so that the job is repeated.
- */
-export async function processQuestion(ports: AnswerPorts, ref: QuestionRef): Promise<void> {
-  const { store, clock } = ports;
-  const { record, origin } = await loadQuestion(store, ref);
-  if (record?.value.status !== 'pending') return;
-  const { fix, notes, ...result } = await answer(ports, ref, record.value, origin?.value);
-  const next: QuestionRecord = {
-    ...record.value,
-    ...result,
-    status: result.answer ? 'answered' : 'failed',
-    ...(notes.length > 0 && { notes }),
-    ...(fix && { hasFix: true }),
-  };
-  // Ignore a conflict: another delivery of the job has stored its answer.
-  await store.write([
-    updateItem(schemas.question, record, next),
-    ...(fix
-      ? [createItem(schemas.llmInvestigation, keys.llmInvestigation(ref.tenant, ref.incident, ref.question), fix)]
-      : []),
-    queueQuestion(ref, 'answered', clock.now()),
-  ]);
-}
-
-async function answer(
+/** Answers a question about an incident. */
+export async function answerAboutIncident(
   ports: AnswerPorts,
   ref: QuestionRef,
-  { text: question, by }: QuestionRecord,
-  origin: QuestionOrigin | undefined,
+  origin: QuestionOrigin,
 ): Promise<QuestionResult> {
   const { store, clock } = ports;
+  const { text: question, by } = origin;
   const fail = (failure: string) => ({ failure, notes: [] });
   if (ports.llm.models === undefined) return fail(`${notConfigured.message}. ${notConfigured.hint}`);
-  if (origin === undefined) return fail('Mendgate was upgraded before it answered. Ask again.');
   const incident = (await requireIncident(store, ref)).value;
   const asker = await loadAsker(store, incident, origin, clock.now());
   if (asker === undefined) return fail(`${by} is no longer signed in with access to this incident.`);
@@ -101,8 +67,6 @@ async function answer(
       return [...observations, ...present];
     },
   });
-  if ('status' in result)
-    throw new MendgateError('Unavailable', 'another attempt is answering this question', 'The job will be repeated.');
   return { ...result, notes: result.answer ? [...notes, ...result.notes] : [] };
 }
 

@@ -111,7 +111,8 @@ const omitDate = (today: Instant) => (line: string) =>
     today.startsWith(date) ? clock : time,
   );
 
-function describeSignals(record: ClusterStateRecord): { abnormal: Section[]; available: Section[] } {
+/** Lists the signals that are abnormal, and names the metrics that a tool can read. */
+export function describeSignals(record: ClusterStateRecord): { abnormal: Section[]; available: Section[] } {
   const abnormal = MetricType.options.flatMap((type) => {
     const lines = new Set(listSignals(record, type).flatMap((result) => renderSignals(result, record.at).abnormal));
     const from = { metrics: 'abnormal metrics', calls: 'failing calls', checks: 'failed checks' }[type];

@@ -7,6 +7,7 @@ import {
   canAccessProject,
   findConnectionOwner,
   getIncidentScope,
+  getProjectLimit,
   isInScope,
   type Principal,
 } from '../../../../contracts/tenancy/project.ts';
@@ -33,6 +34,17 @@ import { openAwsScope } from './aws/account.ts';
 import type { ToolContext } from './reader.ts';
 import { resolveReadScope } from './scope.ts';
 
+/** What is read about: an incident, or the topic of a question outside one. `id` is what pays for the reads. */
+export interface ReadTarget
+  extends Pick<Incident, 'tenant' | 'id' | 'project' | 'cluster' | 'namespace' | 'workload' | 'resource' | 'located' | 'diagnosis'> {
+  /** Set to read in every project of the user. `project` then only selects evidence sources and repositories. */
+  spansProjects?: true;
+}
+
+/** Returns the project that limits reads. For a user who has access to all projects, none limits a question. */
+const getLimitingProject = ({ project, spansProjects }: ReadTarget, user: Principal | undefined) =>
+  spansProjects && user && !getProjectLimit(user) ? undefined : project;
+
 /**
  * Loads what an investigation of an incident is about, with its scope. It opens no client.
  *
@@ -42,12 +54,13 @@ import { resolveReadScope } from './scope.ts';
  */
 export async function loadSubject(
   { store, settings }: Pick<Ports, 'store' | 'settings'>,
-  incident: Incident,
+  incident: ReadTarget,
   clusterState: ClusterStateRecord,
   user?: Principal,
   connected?: readonly string[],
 ): Promise<InvestigationSubject> {
-  const { tenant, id, cluster, project, diagnosis } = incident;
+  const { tenant, id, cluster, spansProjects, diagnosis } = incident;
+  const project = getLimitingProject(incident, user);
   if (user !== undefined && !canAccessProject(user, project))
     throw new MendgateError('Forbidden', `incident ${id} is not in any of your projects`, 'Ask an owner for access.');
   if (diagnosis === undefined)
@@ -55,7 +68,7 @@ export async function loadSubject(
   const projects = await listProjects(store, tenant);
   const shared = (await settings.read(tenant, 'llm')).value.projectsMayRead;
   return {
-    scope: resolveReadScope(incident, clusterState, { projects, cluster, project, user, shared, connected }),
+    scope: resolveReadScope(incident, clusterState, { projects, cluster, project, user, spansProjects, shared, connected }),
     resource: listEntries(clusterState.aws)[0]?.object ?? incident.located?.resource ?? incident.resource,
     runbooks: await loadOfferedRunbooks(store, incident),
     inspector: await loadCommandInspector((await settings.read(tenant, 'guard')).value),
@@ -88,7 +101,7 @@ type ReadPorts = Pick<Ports, 'store' | 'settings' | 'clock' | 'clusters' | 'aws'
  */
 export async function openReadContext(
   ports: SearchPorts & ReadPorts & CodePorts,
-  incident: Incident,
+  incident: ReadTarget,
   clusterState: ClusterStateRecord,
   user?: Principal,
 ): Promise<ToolContext> {
@@ -102,7 +115,7 @@ export async function openReadContext(
 /** Like {@link openReadContext}, without the knowledge base and the repositories. */
 export async function openClients(
   ports: ReadPorts,
-  incident: Incident,
+  incident: ReadTarget,
   clusterState: ClusterStateRecord,
   user?: Principal,
 ): Promise<ToolContext> {
@@ -125,7 +138,8 @@ export async function openClients(
   };
   const { aws, probes, notExamined } = clusterState;
   if (probes !== undefined || notExamined !== undefined) return shared;
-  if (!hasCluster(clusterState)) return { ...shared, aws: await openAwsScope(ports, incident, clusterState) };
+  const openAws = () => openAwsScope(ports, { ...incident, project: getLimitingProject(incident, user) }, clusterState);
+  if (!hasCluster(clusterState)) return { ...shared, aws: await openAws() };
   const cluster = requireCluster(incident);
   const client = await ports.clusters.open(cluster, 'reader', { session });
   // A simulated cluster has nothing to do with a connected account.
@@ -133,7 +147,7 @@ export async function openClients(
   return {
     ...shared,
     // The cluster can be investigated even if no account opens.
-    aws: mayUseAws ? await openAwsScope(ports, incident, clusterState).catch(() => undefined) : undefined,
+    aws: mayUseAws ? await openAws().catch(() => undefined) : undefined,
     cluster: attachHistory(ports.store, { tenant, cluster, client }, { at: now ?? clusterState.at }),
   };
 }

@@ -42,6 +42,8 @@ export interface Ownership {
   cluster?: string | undefined;
   project?: string | undefined;
   user?: Principal | undefined;
+  /** Set for a question outside an incident, which reads in every project of `user`. */
+  spansProjects?: boolean | undefined;
   /** The value of the setting `llm.projectsMayRead`. */
   shared?: LlmSettings['projectsMayRead'];
   /** The namespaces to which the cluster's connection is limited. Its other namespaces may be another tenant's. */
@@ -55,10 +57,11 @@ export interface Ownership {
 export function resolveReadScope(
   { namespace, workload }: Pick<ReadScope, 'namespace' | 'workload'>,
   { calledNamespaces = [] }: ClusterStateRecord,
-  { projects, cluster, project, user, shared, connected }: Ownership = { projects: [] },
+  { projects, cluster, project, user, spansProjects, shared, connected }: Ownership = { projects: [] },
 ): ReadScope {
   const scopes = projects.flatMap(({ scopes }) => scopes).filter((scope) => scope.cluster === cluster);
-  if (scopes.length === 0 && project === undefined && connected === undefined && !(user && getProjectLimit(user)))
+  const hasOtherOwners = scopes.length > 0 && !spansProjects;
+  if (!hasOtherOwners && project === undefined && connected === undefined && !(user && getProjectLimit(user)))
     return { namespace, workload };
   const assigned = scopes.flatMap((scope) => scope.namespace ?? []);
   const isMember = user === undefined || canAccessProject(user, project);
@@ -68,7 +71,7 @@ export function resolveReadScope(
     if (name !== undefined && common.includes(name)) return true;
     const owner = findOwningProject(projects, { cluster, namespace: name });
     if (user !== undefined && !canAccessProject(user, owner)) return false;
-    if (owner === project) return true;
+    if (owner === project || (user !== undefined && spansProjects)) return true;
     // A webhook can give its project to an incident in a namespace that no project owns, and a project can be newer than an incident.
     return name !== undefined && name === namespace && (owner === undefined || project === undefined);
   }

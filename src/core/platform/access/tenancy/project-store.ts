@@ -1,5 +1,6 @@
 import { tenantLogId } from '../../../../contracts/incidents/audit-log.ts';
 import { getAudience, sharedAudience } from '../../../../contracts/knowledge/document.ts';
+import { isPrivateThread } from '../../../../contracts/llm/private-thread.ts';
 import { isInScope, type Project } from '../../../../contracts/tenancy/project.ts';
 import type { Item, Page, Store } from '../../ports/storage.ts';
 import { getPartitionIncident, keys } from '../../store/keys.ts';
@@ -53,6 +54,8 @@ function createVisibilityCheck(store: Store, tenant: string, projects: readonly 
   const isIncidentItemVisible = async (id: string, item: Item): Promise<boolean> => {
     // Members append to the tenant's audit log, but cannot read its entries.
     if (id === tenantLogId) return item.type !== schemas.log.type;
+    // A private thread belongs to no project. It is found only through a key that names its asker.
+    if (isPrivateThread(id)) return true;
     if (!incidents.has(id)) incidents.set(id, store.get(keys.incident(tenant, id)));
     return isOwn((await incidents.get(id))?.body.project);
   };

@@ -30,7 +30,7 @@ export interface AwsScope {
  */
 export async function openAwsScope(
   ports: Pick<Ports, 'store' | 'settings' | 'aws' | 'inventory'>,
-  incident: Incident,
+  incident: Pick<Incident, 'tenant' | 'id' | 'project' | 'cluster'>,
   record: ClusterStateRecord,
 ): Promise<AwsScope | undefined> {
   const { tenant, id: session, project, cluster } = incident;

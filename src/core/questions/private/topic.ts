@@ -1,0 +1,168 @@
+// Finds what a question names. Only what the asker may read is searched, so any other name is as unknown as a typo.
+
+import type { Principal } from '../../../contracts/auth/principal.ts';
+import { MendgateError } from '../../../contracts/common/errors.ts';
+import type { Resource } from '../../../contracts/common/resource.ts';
+import type { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
+import type { QuestionTopic } from '../../../contracts/llm/overview.ts';
+import { canAccessProject, findOwningProject, getProjectLimit } from '../../../contracts/tenancy/project.ts';
+import { longRunningKinds } from '../../evidence/cluster/workloads/kinds.ts';
+import { toTarget } from '../../evidence/finding.ts';
+import { listConnectedClusters } from '../../platform/access/tenancy/clusters.ts';
+import { listProjects } from '../../platform/access/tenancy/projects.ts';
+import { loadTenants } from '../../platform/access/tenancy/tenants.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+
+type TopicPorts = Pick<Ports, 'store' | 'inventory' | 'clusters' | 'aws'>;
+
+/** The part of a cluster that a user may ask about. */
+interface Territory {
+  cluster: string;
+  /** Absent if its namespaces must be listed in the cluster. */
+  namespaces: string[] | undefined;
+  isOwn(namespace: string): boolean;
+}
+
+/** A topic, and where its names could not be looked up. */
+export interface FoundTopic extends QuestionTopic {
+  gaps: string[];
+}
+
+const maxClusters = 10;
+/** Each costs a request for each kind. */
+const maxSearchedNamespaces = 20;
+const maxRegions = 3;
+const maxListBytes = 8_000_000;
+const searchedKinds = [...longRunningKinds, 'CronJob'] as const;
+const searchedAwsKinds = ['AWS::Lambda::Function', 'AWS::ECS::Service', 'AWS::RDS::DBInstance', 'AWS::SQS::Queue', 'AWS::DynamoDB::Table'];
+/** A chart often puts the name of its release before that of a workload. */
+const nameLabels = ['app.kubernetes.io/name', 'app'];
+/** What Kubernetes adds to the name of a workload for a pod: an ordinal, or one or two hashes without vowels. */
+const podSuffix = /-(?:\d+|(?:[b-df-hj-np-tv-xz\d]{6,10}-)?[b-df-hj-np-tv-xz2-9]{5})$/;
+
+/** Lists the words that can be names. `cart.shop` also has its parts, and the name of a pod that of its workload. */
+function listWords(text: string): ReadonlySet<string> {
+  const words = text.toLowerCase().split(/[^\p{L}\d._-]+/u);
+  return new Set(words.flatMap((word) => [word, ...word.split('.')]).flatMap((word) => [word, word.replace(podSuffix, '')]));
+}
+
+/**
+ * Finds the topic of a question: what it names, or else the topic of the previous question, or else all that the user has.
+ *
+ * @param session - Names the reader in audit logs.
+ */
+export async function findTopic(
+  ports: TopicPorts,
+  user: Principal,
+  { text, previous, session }: { text: string; previous: QuestionTopic | undefined; session: string },
+): Promise<FoundTopic> {
+  const words = listWords(text);
+  const all = await listTerritories(ports, user, previous?.cluster ?? ports.inventory.defaultCluster);
+  // The ID of an EKS cluster can be an ARN, which ends with its name.
+  const named = all.filter(({ cluster }) => words.has(cluster.toLowerCase().replace(/.*[:/@]/, '')));
+  const territories = named.length > 0 ? named : all;
+  const gaps = new Set<string>();
+  if (territories.length > maxClusters) gaps.add(`Only ${maxClusters} clusters were searched. Name the cluster`);
+  const search: Search = { words, session, gaps };
+  const matches = await Promise.all(
+    territories.slice(0, maxClusters).map(async (territory) => ({
+      cluster: territory.cluster,
+      subjects: await searchCluster(ports, territory, search),
+    })),
+  );
+  const toTopic = (topic: Omit<QuestionTopic, 'otherClusters'>, others: readonly { cluster: string }[] = []) => ({
+    ...topic,
+    otherClusters: others.slice(0, maxClusters).map(({ cluster }) => cluster),
+    gaps: [...gaps],
+  });
+
+  const withWorkloads = matches.filter(({ subjects }) => subjects.some(({ kind }) => kind !== 'Namespace'));
+  const [best, ...others] = withWorkloads.length > 0 ? withWorkloads : matches.filter(({ subjects }) => subjects.length > 0);
+  if (best) return toTopic(best, others);
+  const hasAws = await mayReadAws(ports, user);
+  const resource = hasAws && named.length === 0 ? await searchAws(ports, search) : undefined;
+  if (resource) return toTopic({ subjects: [resource] });
+
+  const [first, ...rest] = territories;
+  if (previous && !previous.isDefault && (previous.cluster ? previous.cluster === first?.cluster : hasAws && named.length === 0)) {
+    const subjects = previous.subjects.filter((item) => !previous.cluster || first?.isOwn(item.namespace ?? item.name));
+    if (subjects.length > 0) return toTopic({ cluster: previous.cluster, subjects });
+  }
+  const subjects = (first?.namespaces ?? []).map((name) => ({ kind: 'Namespace', name }));
+  return toTopic({ cluster: first?.cluster, subjects, ...(named.length === 0 && { isDefault: true }) }, rest);
+}
+
+/** Lists the clusters in which a user has anything, with the preferred one first. */
+async function listTerritories(ports: TopicPorts, user: Principal, preferred: string | undefined): Promise<Territory[]> {
+  const projects = await listProjects(ports.store, user.tenant);
+  const territories = (await listConnectedClusters(ports, user.tenant)).map(({ id: cluster, namespaces: connected }) => {
+    const isOwn = (namespace?: string) => canAccessProject(user, findOwningProject(projects, { cluster, namespace }));
+    const assigned = projects.flatMap(({ scopes }) => scopes).flatMap((scope) => (scope.cluster === cluster && scope.namespace) || []);
+    return { cluster, isOwn, namespaces: (connected ?? (isOwn() ? undefined : assigned))?.filter((name) => isOwn(name)) };
+  });
+  return territories
+    .filter(({ namespaces }) => namespaces?.length !== 0)
+    .sort((a, b) => Number(b.cluster === preferred) - Number(a.cluster === preferred));
+}
+
+/** No project owns AWS resources, and only the primary tenant has the deployment's account. */
+export const mayReadAws = async ({ store, aws }: Pick<Ports, 'store' | 'aws'>, user: Principal): Promise<boolean> =>
+  aws.regions.length > 0 && !getProjectLimit(user) && (await loadTenants(store, user.tenant)).primary === user.tenant;
+
+interface Search {
+  words: ReadonlySet<string>;
+  session: string;
+  gaps: Set<string>;
+}
+
+/** Returns a function that records why a place could not be searched, and finds nothing. */
+const toGap = ({ gaps }: Search, place: string) => (error: unknown): [] => {
+  if (!(error instanceof MendgateError)) throw error;
+  if (![...gaps].some((gap) => gap.startsWith(`${place} `))) gaps.add(`${place} could not be searched: ${error.message}`);
+  return [];
+};
+
+async function searchCluster({ clusters }: TopicPorts, territory: Territory, search: Search): Promise<Resource[]> {
+  const { cluster, namespaces, isOwn } = territory;
+  const { words, session, gaps } = search;
+  const namedFirst = namespaces?.toSorted((a, b) => Number(words.has(b)) - Number(words.has(a)));
+  const onCut = () => void gaps.add(`Only a part of cluster ${cluster} was searched. Name the namespace`);
+  if (namedFirst && namedFirst.length > maxSearchedNamespaces && !words.has(namedFirst[0] ?? '')) onCut();
+  const options = { omitManagedFields: true, limit: { bytes: maxListBytes, onCut }, onOmitted: () => undefined };
+  const client = clusters.open(cluster, 'reader', { session });
+  const list = (kind: Kind, namespace?: string): Promise<KubeObject[]> =>
+    client.then((opened) => opened.list(kind, namespace, options)).catch(toGap(search, `Cluster ${cluster}`));
+
+  const existing = namespaces ?? (await list('Namespace')).map(({ metadata }) => metadata.name);
+  const named = existing.filter((name) => words.has(name) && isOwn(name));
+  const places = namedFirst?.slice(0, maxSearchedNamespaces) ?? [undefined];
+  const lists = await Promise.all(places.flatMap((place) => searchedKinds.map((kind) => list(kind, place))));
+  const workloads = lists.flat().filter(({ metadata }) => isOwn(metadata.namespace ?? ''));
+  return matchNames(words, workloads, named);
+}
+
+/** Selects the workloads that words name, and the named namespaces that have none of them. */
+function matchNames(words: ReadonlySet<string>, workloads: readonly KubeObject[], namespaces: readonly string[]): Resource[] {
+  const byName = workloads.filter(({ metadata }) => words.has(metadata.name));
+  const isUnmatched = (word: string) =>
+    words.has(word) && !namespaces.includes(word) && !byName.some(({ metadata }) => metadata.name === word);
+  const byLabel = workloads.filter(({ metadata }) => nameLabels.some((label) => isUnmatched(metadata.labels?.[label] || ' ')));
+  const matched = [...new Set([...byName, ...byLabel])].map(toTarget);
+  // A namespace says which of several workloads with one name is meant.
+  const isInNamed = ({ namespace = '' }: Resource) => namespaces.includes(namespace);
+  const selected = matched.filter((item) => isInNamed(item) || !matched.some((other) => other.name === item.name && isInNamed(other)));
+  const whole = namespaces.filter((name) => !selected.some(({ namespace }) => namespace === name));
+  return [...selected, ...whole.map((name) => ({ kind: 'Namespace', name }))];
+}
+
+async function searchAws({ aws }: TopicPorts, search: Search): Promise<Resource | undefined> {
+  const found = aws.regions.slice(0, maxRegions).flatMap((region) => {
+    const opening = aws.open({ region, isOwnAccount: true }, 'reader', { session: search.session });
+    const list = async (kind: string): Promise<Resource[]> => {
+      const reader = await opening;
+      return (await reader.list(kind)).refs.map((ref) => ({ ...ref, account: reader.id, region }));
+    };
+    return searchedAwsKinds.map((kind) => list(kind).catch(toGap(search, `AWS Region ${region}`)));
+  });
+  return (await Promise.all(found)).flat().find(({ name }) => search.words.has(name.toLowerCase()));
+}
