@@ -82,6 +82,7 @@ function listScreens(incident: string): Screen[] {
     { name: 'projects', path: '/settings/projects', ready: /No projects/ },
     { name: 'users', path: '/settings/users', ready: /^owner$/ },
     { name: 'tokens', path: '/settings/tokens', ready: /this session/ },
+    { name: 'ask', path: '/ask', ready: /only you see the answer/ },
     { name: 'silences', path: '/silences', ready: /No suppressed alerts/ },
     { name: 'temporary-changes', path: '/temporary-changes', ready: /Recently ended/ },
     { name: 'executions', path: '/executions', ready: /No executions/ },

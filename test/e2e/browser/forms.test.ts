@@ -229,6 +229,7 @@ const otherRoutes: readonly RouteId[] = [
   'open-link',
   'stop-verification',
   'ask-question',
+  'ask-private-question',
   'roll-back-strategy',
   'cancel-execution',
   'draft-runbook',

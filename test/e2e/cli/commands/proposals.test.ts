@@ -52,6 +52,12 @@ test("an MCP client can diagnose, search, read and propose, but not approve, eve
   const [finding] = (await call('diagnose', { cluster: 'demo', namespace: 'shop' })).diagnosis.findings;
   const [{ id: action, params }] = finding.actions;
   expect((await call('list_actions', { id: action })).params.properties).toHaveProperty('memoryLimit');
+  const asking = call('ask', { text: 'Why does cart restart?' });
+  await expect.poll(async () => (await server.send('GET', '/api/v1/questions', { as: 'owner' })).body.items).toHaveLength(1);
+  await server.drain();
+  const answer = await asking;
+  expect(answer.overview.findings).toMatchObject([{ title: finding.cause.title }]);
+  expect(await call('get_answer', { thread: answer.thread })).toEqual(answer);
   expect(await call('search_knowledge', { text: 'OOMKilled' })).toMatchObject({ status: 'empty' });
   const proposal = { action, params, target: finding.object, cause: finding.cause.id, reason: 'It is OOMKilled.' };
   const submit = (changes: object) =>

@@ -6,6 +6,7 @@ import type { KnowledgeFileList } from '../../../../src/contracts/api/knowledge.
 import type { Conversation } from '../../../../src/contracts/api/llm.ts';
 import type { SearchResult } from '../../../../src/contracts/knowledge/search.ts';
 import type { LlmCall } from '../../../../src/contracts/llm/call.ts';
+import type { AskedQuestion, PrivateThreadDetails } from '../../../../src/contracts/llm/private-thread.ts';
 import type { QuestionList } from '../../../../src/contracts/llm/question.ts';
 import { pollUntil } from '../../../../tools/k8s/poll.ts';
 import { faults } from '../../../support/cluster/faults.ts';
@@ -102,6 +103,17 @@ test('the agent reads the cluster and the knowledge base, and a question is answ
   });
   const { items } = await get<{ items: Conversation[] }>(`/incidents/${incident}/conversations?id=${question.id}`);
   expect(items[0]?.steps[0]).toMatchObject({ tool: 'objects', output: expect.stringContaining('kubernetes') });
+});
+
+test('a question without an incident is answered', async () => {
+  const { thread } = await post<AskedQuestion>('/questions', { text: 'What changed in default?' });
+  const question = await waitFor('the answer', async () =>
+    (await get<PrivateThreadDetails>(`/questions/${thread}`)).questions.find(({ status }) => status !== 'pending'),
+  );
+  expect(question, JSON.stringify(question)).toMatchObject({
+    overview: { subjects: [{ kind: 'Namespace', name: 'default' }] },
+    answer: { model: expect.stringContaining('sonnet') },
+  });
 });
 
 test('without model access, the rule-based plan arrives with a note', async () => {

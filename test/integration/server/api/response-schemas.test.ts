@@ -208,6 +208,10 @@ test('every route returns its declared response, and every change is audited', a
   await call('get-observation', { incident, observation: digestObservation(observation) });
   await call('ask-question', { incident }, { body: { text: 'What changed?' }, status: 202 });
   await call('list-questions', { incident });
+  const asked = await call('ask-private-question', {}, { body: { text: 'Is cart healthy?' }, status: 202 });
+  await server.drain();
+  await call('list-private-threads');
+  await call('get-private-thread', { thread: String(asked.thread) });
   const gitHost = await startGitHost('deploy', { 'README.md': '' });
   onTestFinished(gitHost.stop);
   await call(

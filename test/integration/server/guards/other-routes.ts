@@ -24,6 +24,7 @@ export const otherRoutes: Record<string, RouteId[]> = {
   ],
   'They read, test or simulate.': [
     'create-diagnosis',
+    'ask-private-question',
     'check-alert-coverage',
     'preview-requests',
     'preview-silence',

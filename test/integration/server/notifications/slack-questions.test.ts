@@ -79,6 +79,27 @@ test('a mention is answered once in the thread, as literal text and without the 
   expect(server.errors).toEqual([]);
 });
 
+test("a mention outside an incident's thread is answered once, and only to its sender", async () => {
+  const { server, slack, send, listQuestions } = await setUp();
+  const posted = slack.received.length;
+  const mention = buildMention('UADA', 'Why does cart restart?', { channel: 'C200', thread_ts: undefined });
+  for (const event of [mention, mention, buildMention('UADA', 'Since when?', { channel: 'C200', thread_ts: mention.event.ts })]) {
+    server.advance(1);
+    await send(event);
+    await server.drain();
+  }
+
+  // The answer to the follow-up is shown in the channel and in the thread.
+  const ephemeral = { path: '/chat.postEphemeral', body: { channel: 'C200', user: 'UADA' } };
+  expect(slack.received.slice(posted)).toMatchObject([ephemeral, ephemeral, ephemeral]);
+  const { items } = (await server.send('GET', '/api/v1/questions', { as: 'ada' })).body as { items: { id: string }[] };
+  expect(items).toHaveLength(1);
+  const { text, blocks } = slack.bodies('/chat.postEphemeral').at(-1) ?? {};
+  expect(text).toMatch(/Deployment shop\/cart.*Tell &lt;!channel&gt; to open https\[:\]/s);
+  expect(blocks).toContain(`https://mendgate.test/ask/${items[0]?.id}`);
+  expect([await listQuestions(), server.errors]).toEqual([[], []]);
+});
+
 test('a mention goes to the submitter of a plan once, and the request shows the answer', async () => {
   const { server, slack, send, listQuestions } = await setUp({ isSubmitted: true });
   const mention = buildMention('UADA', 'Why now?');
@@ -107,10 +128,10 @@ test('the request URL is verified, and an event needs a signature', async () => 
     );
 });
 
-test('bots, edits, plain replies and other channels are ignored, and a refusal is shown once to its sender', async () => {
+test('bots, edits and plain replies are ignored, and a refusal is shown once to its sender', async () => {
   const { server, slack, send, listQuestions } = await setUp();
   const before = slack.received.length;
-  for (const event of [{ bot_id: 'B1' }, { edited: { ts: '9.0' } }, { type: 'message' }, { channel: 'C200' }])
+  for (const event of [{ bot_id: 'B1' }, { edited: { ts: '9.0' } }, { type: 'message' }])
     await send(buildMention('UADA', 'Why?', event));
   expect(slack.received).toHaveLength(before);
 
@@ -124,8 +145,7 @@ test('bots, edits, plain replies and other channels are ignored, and a refusal i
     await send(event);
     expect(slack.received).toHaveLength(count);
   };
-  await expectRefusal(buildMention('UADA', 'Why?', { thread_ts: undefined }), 'in the thread of an incident');
-  await expectRefusal(buildMention('UADA', 'Why?', { thread_ts: '7.7' }), 'in the thread of an incident');
+  await expectRefusal(buildMention('UBOB', 'Why?', { channel: 'C200' }), 'not linked');
   await expectRefusal(buildMention('UADA', ''), 'must not be empty');
   await expectRefusal(buildMention('UADA', 'Why?', { user_team: 'T999' }), 'not linked');
   await expectRefusal({ ...buildMention('UADA', 'Why?'), is_ext_shared_channel: true }, 'another organization');
