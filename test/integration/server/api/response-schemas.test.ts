@@ -211,7 +211,7 @@ test('every route returns its declared response, and every change is audited', a
   const asked = await call('ask-private-question', {}, { body: { text: 'Is cart healthy?' }, status: 202 });
   await server.drain();
   await call('list-private-threads');
-  await call('get-private-thread', { thread: String(asked.thread) });
+  await call('get-private-thread', { thread: String(asked.body.thread) });
   const gitHost = await startGitHost('deploy', { 'README.md': '' });
   onTestFinished(gitHost.stop);
   await call(

@@ -124,10 +124,10 @@ describe('with a model', () => {
     expect(question.overview?.findings).toHaveLength(1);
   });
 
-  /** The scripted model reports 120 tokens for each call, and a call reserves about 10,000. */
+  /** Each answer uses 100,000 tokens, and a call reserves far fewer. */
   const costly = (input: AgentInput) => ({
     ...callAnswer({ statements: [buildStatement(input, 'It restarts.')] }),
-    usage: { inputTokens: 90_000, outputTokens: 10_000 },
+    usage: { input: 90_000, output: 10_000 },
   });
   const startWithBudget = (configure: (llm: LlmSettings) => void) =>
     startServerWithLlm(
@@ -199,7 +199,7 @@ describe('a thread', () => {
   test('is deleted with all that it has stored, after the retention period of evidence', async () => {
     const { server } = await startServerWithLlm();
     const { thread } = await ask(server, 'Why does cart restart?');
-    const count = () => server.database.prepare('SELECT count(*) AS n FROM items WHERE pk LIKE ?1 OR sk = ?2').get(`%#${thread}`, thread)?.n;
+    const count = () => server.database.prepare('SELECT count(*) AS n FROM records WHERE pk LIKE ?1 OR sk = ?2').get(`%#${thread}`, thread)?.n;
     const sweepAfter = async (days: number) => {
       server.age(days * 86_400);
       await sweep.run(server.ports, { tenant });
