@@ -13,7 +13,13 @@ async function createIncident(body: FormValues): Promise<void> {
 }
 
 /** Submits a manual alert and opens its incident. */
-export function CreateIncidentDialog({ initial, onClose }: { initial?: CreateIncidentRequest; onClose(): void }): ReactNode {
+export function CreateIncidentDialog({
+  initial,
+  onClose,
+}: {
+  initial?: CreateIncidentRequest;
+  onClose(): void;
+}): ReactNode {
   const clusters = useClusters();
   if (clusters.isPending) return null;
   return (

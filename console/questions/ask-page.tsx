@@ -37,7 +37,13 @@ function NewThread(): ReactNode {
   const threads = usePrivateThreads();
   return (
     <SpaceBetween size="l">
-      <Container header={<Header variant="h1" description={privacy}>Ask</Header>}>
+      <Container
+        header={
+          <Header variant="h1" description={privacy}>
+            Ask
+          </Header>
+        }
+      >
         <QuestionForm />
       </Container>
       <QueryContent query={threads} label="Your questions" lines={2}>
@@ -73,7 +79,13 @@ function Thread({ id }: { id: string }): ReactNode {
     </SpaceBetween>
   );
   return (
-    <Container header={<Header variant="h1" description={privacy} actions={actions}>Ask</Header>}>
+    <Container
+      header={
+        <Header variant="h1" description={privacy} actions={actions}>
+          Ask
+        </Header>
+      }
+    >
       <QueryContent query={query} label="Questions">
         {({ questions }) => (
           <SpaceBetween size="l">

@@ -83,7 +83,12 @@ function QuestionBudget(form: SettingForm<'llm'>): ReactNode {
       listFields={({ questionBudget }) => [
         numberField('questionUsd', 'US dollars per question', questionBudget.perQuestion.usd, perUser.shape.usd),
         numberField('userUsd', 'US dollars per user and day', questionBudget.perUser.usd, perUser.shape.usd),
-        numberField('shareOfDay', "Share of the day's budget after which they stop", questionBudget.shareOfDay, shareOfDay),
+        numberField(
+          'shareOfDay',
+          "Share of the day's budget after which they stop",
+          questionBudget.shareOfDay,
+          shareOfDay,
+        ),
       ]}
       toChanges={(values, { questionBudget }) => ({
         questionBudget: {

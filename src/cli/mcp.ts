@@ -64,7 +64,8 @@ const tools: Record<string, Tool> = {
     description:
       'Ask about workloads, namespaces or AWS resources, without opening an incident. Returns their health and recent changes and, with an LLM, an answer that cites evidence. If its status is pending, call get_answer.',
     input: PrivateQuestionRequest,
-    run: async (body, context) => waitForAnswer((await context.client.call('ask-private-question', { body })).thread, context),
+    run: async (body, context) =>
+      waitForAnswer((await context.client.call('ask-private-question', { body })).thread, context),
   }),
   get_answer: defineTool({
     description: 'Wait for the answer to the latest question of a thread.',

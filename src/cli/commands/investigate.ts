@@ -13,7 +13,8 @@ type Subject = Omit<CreateIncidentRequest, 'title'> & { pod?: string; thread?: s
 /** The `investigate` command. */
 export const investigateCommand = defineCommand({
   usage: 'investigate [symptom]',
-  description: 'Open an incident, find its cause and propose a fix. The approval policy applies as for any alert. To only ask a question, use `ask`',
+  description:
+    'Open an incident, find its cause and propose a fix. The approval policy applies as for any alert. To only ask a question, use `ask`',
   arguments: { symptom: { description: 'What is wrong, or the name of an alert. Omit it to check a whole namespace' } },
   options: [
     new Option('-n, --namespace <name>', 'Namespace of the problem'),
@@ -42,7 +43,9 @@ export const investigateCommand = defineCommand({
     const params = { incident: started.incident };
     if (format !== 'json') printLine(`Investigating in incident ${params.incident}.`);
     if (symptom?.trimEnd().endsWith('?'))
-      printStderr(`\`${client.commandPrefix} ask\` answers a question without opening an incident or notifying anyone.`);
+      printStderr(
+        `\`${client.commandPrefix} ask\` answers a question without opening an incident or notifying anyone.`,
+      );
     if (!wait) return started;
     const printSteps = followSteps(client, params.incident);
     return poll(async () => {

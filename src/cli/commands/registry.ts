@@ -65,7 +65,11 @@ export const commandsByTask: Readonly<Record<string, readonly CommandEntry[]>> =
     ),
   ],
   'Respond to incidents': [
-    command('ask', 'Ask about your systems, without opening an incident', async () => (await import('./ask.ts')).askCommand),
+    command(
+      'ask',
+      'Ask about your systems, without opening an incident',
+      async () => (await import('./ask.ts')).askCommand,
+    ),
     command(
       'investigate',
       'Open an incident, find its cause and propose a fix',

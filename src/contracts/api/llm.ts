@@ -5,7 +5,12 @@ import { LlmSettings } from '../config/llm.ts';
 import { ConnectionTest } from '../connectors/connection.ts';
 import { LlmCall, LlmCounter, LlmTier, LlmTotals } from '../llm/call.ts';
 import { AgentStatus, AgentStep, Observation } from '../llm/investigation.ts';
-import { AskedQuestion, PrivateQuestionRequest, PrivateThreadDetails, PrivateThreadList } from '../llm/private-thread.ts';
+import {
+  AskedQuestion,
+  PrivateQuestionRequest,
+  PrivateThreadDetails,
+  PrivateThreadList,
+} from '../llm/private-thread.ts';
 import { Question, QuestionList, QuestionRequest } from '../llm/question.ts';
 import { pageSchema } from './common.ts';
 import { defineRoutes } from './routes/route.ts';

@@ -290,7 +290,9 @@ function checkPrompt(context: CallContext, prompt: Prompt, at: Instant): Outcome
     );
   const hasUnknownCost = !isSelfHosted && !isRecording(model) && findPrice(prices, model) === undefined;
   const { perQuestion, perUser } = settings.questionBudget;
-  const limits = context.request.question ? [perQuestion, perUser, settings.budget.perDay] : Object.values(settings.budget);
+  const limits = context.request.question
+    ? [perQuestion, perUser, settings.budget.perDay]
+    : Object.values(settings.budget);
   if (hasUnknownCost && limits.some(({ usd }) => usd === 0))
     return fail(
       'budget_exceeded',

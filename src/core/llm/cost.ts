@@ -67,14 +67,32 @@ function listLimits({ budget, questionBudget }: Budgets, { perIncident, perDay, 
   const today = { name: 'today', setting: 'budget.perDay', limit: budget.perDay, spent: perDay, isDaily: true };
   if (perQuestion === undefined || perUser === undefined)
     return [
-      { name: 'this incident', setting: 'budget.perIncident', limit: budget.perIncident, spent: perIncident, isDaily: false },
+      {
+        name: 'this incident',
+        setting: 'budget.perIncident',
+        limit: budget.perIncident,
+        spent: perIncident,
+        isDaily: false,
+      },
       today,
     ];
   const { shareOfDay } = questionBudget;
   const share = { usd: budget.perDay.usd * shareOfDay, tokens: Math.floor(budget.perDay.tokens * shareOfDay) };
   return [
-    { name: 'this question', setting: 'questionBudget.perQuestion', limit: questionBudget.perQuestion, spent: perQuestion, isDaily: false },
-    { name: 'your questions today', setting: 'questionBudget.perUser', limit: questionBudget.perUser, spent: perUser, isDaily: true },
+    {
+      name: 'this question',
+      setting: 'questionBudget.perQuestion',
+      limit: questionBudget.perQuestion,
+      spent: perQuestion,
+      isDaily: false,
+    },
+    {
+      name: 'your questions today',
+      setting: 'questionBudget.perUser',
+      limit: questionBudget.perUser,
+      spent: perUser,
+      isDaily: true,
+    },
     { ...today, name: 'today, without the part that is kept for incidents,', limit: share },
   ];
 }

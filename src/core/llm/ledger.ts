@@ -91,7 +91,12 @@ async function loadSpending(store: Store, { tenant, incident, at, question }: Pa
   return {
     own,
     counters: counters.filter((counter) => counter !== undefined),
-    spending: { perIncident: own.value, perDay: perDay.value, perQuestion: perQuestion?.value, perUser: perUser?.value },
+    spending: {
+      perIncident: own.value,
+      perDay: perDay.value,
+      perQuestion: perQuestion?.value,
+      perUser: perUser?.value,
+    },
   };
 }
 

@@ -1,5 +1,5 @@
-import { askQuestion, listThread } from '../questions/incident/thread.ts';
 import { requireIncident } from '../incidents/transitions.ts';
+import { askQuestion, listThread } from '../questions/incident/thread.ts';
 import { askPrivately, listThreads, loadThread, nameThread, requireThread } from '../questions/private/threads.ts';
 import { defineHandlers, ok } from './handler.ts';
 

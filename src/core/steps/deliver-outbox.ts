@@ -4,7 +4,6 @@ import type { LlmJob } from '../../contracts/llm/reasoning.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { saveSuggestion } from '../drafting/jobs.ts';
 import { indexIncident } from '../incidents/past-incidents.ts';
-import { advanceQuestion } from '../questions/advance.ts';
 import { reconcileIncident } from '../incidents/reconcile.ts';
 import { restartIncident, resumeAfterUpgrade } from '../incidents/restart.ts';
 import { resumeIfLost } from '../incidents/resume.ts';
@@ -16,6 +15,7 @@ import { notifyApprovers } from '../notifications/dispatch.ts';
 import { findLlmRowKind, keys } from '../platform/store/keys.ts';
 import { loadItem, requireItem } from '../platform/store/read.ts';
 import { anyRequest, deleteItem, type Stored, schemas } from '../platform/store/schemas.ts';
+import { advanceQuestion } from '../questions/advance.ts';
 import { defineStep, type StepPorts } from './step.ts';
 
 type Ports = StepPorts<'deliver-outbox'>;

@@ -10,7 +10,6 @@ import { addCitations } from '../incidents/proposals/citations.ts';
 import { type Draft, draftProposals, formatObject, listRefusals } from '../incidents/proposals/drafts.ts';
 import { openRemediation, refuseRemediation } from '../incidents/proposals/open-remediation.ts';
 import { planRunbook, RunbookRequest } from '../incidents/proposals/plan-runbook.ts';
-import { planAnswer } from '../questions/incident/plan.ts';
 import { selectRelevantFindings } from '../incidents/relevant-findings.ts';
 import { hasStaleEvidence } from '../incidents/status.ts';
 import {
@@ -28,6 +27,7 @@ import type { Store } from '../platform/ports/storage.ts';
 import { type ChangeSet, commit, readReceipt } from '../platform/store/commit.ts';
 import { queueFollowUp } from '../platform/store/outbox.ts';
 import { type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
+import { planAnswer } from '../questions/incident/plan.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 /** `none`: the incident is escalated. `stale`: an alert has joined. `done`: this execution has no remediation to start. */

@@ -4,9 +4,6 @@ import { EnhancementJob } from '../../contracts/probes/schedule.ts';
 import { suggestRunbook } from '../drafting/suggest.ts';
 import { getTriageBasis, needsTriage } from '../incidents/answers/triage.ts';
 import { loadIncidentDetails } from '../incidents/details.ts';
-import { answerAboutIncident } from '../questions/incident/answer.ts';
-import { answerPrivately } from '../questions/private/answer.ts';
-import { processQuestion } from '../questions/process.ts';
 import { selectRelevantFindings } from '../incidents/relevant-findings.ts';
 import { requireIncident } from '../incidents/transitions.ts';
 import { maySendLogs } from '../knowledge/log-documents.ts';
@@ -16,6 +13,9 @@ import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { schemas, upsertItem } from '../platform/store/schemas.ts';
 import { processEnhancement } from '../probes/services/enhancement.ts';
+import { answerAboutIncident } from '../questions/incident/answer.ts';
+import { answerPrivately } from '../questions/private/answer.ts';
+import { processQuestion } from '../questions/process.ts';
 import { defineStep, type StepPorts } from './step.ts';
 
 type JobPorts = StepPorts<'process-llm-job'>;
@@ -28,7 +28,8 @@ export const processLlmJob = defineStep({
   async run(ports, job) {
     if (job.kind === 'probe-report') await processEnhancement(ports, job);
     else if (job.kind === 'question') await processQuestion(ports, job, answerAboutIncident);
-    else if (job.kind === 'private-question') await processQuestion(ports, { ...job, incident: job.thread }, answerPrivately);
+    else if (job.kind === 'private-question')
+      await processQuestion(ports, { ...job, incident: job.thread }, answerPrivately);
     else {
       const incident = (await requireIncident(ports.store, job)).value;
       if (job.kind === 'summary' && ports.llm.models !== undefined) await storeTriage(ports, incident);

@@ -16,7 +16,10 @@ import { shortenIncidentId } from '../incidents/overview.ts';
 /** Says what a question was taken to be about, so that the asker can correct it. */
 export function describeTopic({ cluster, subjects, isDefault, otherClusters }: QuestionTopic): string[] {
   const place = cluster === undefined ? formatAwsLocation(subjects[0]) : `cluster ${cluster}`;
-  const topic = subjects.length > 0 ? `${subjects.map(formatResource).join(', ')} in ${place}` : place && `All that you can read in ${place}`;
+  const topic =
+    subjects.length > 0
+      ? `${subjects.map(formatResource).join(', ')} in ${place}`
+      : place && `All that you can read in ${place}`;
   return [
     ...(topic ? [addPeriod(topic)] : []),
     ...(isDefault ? ['The question names no workload, namespace or AWS resource that you can read.'] : []),
@@ -26,8 +29,12 @@ export function describeTopic({ cluster, subjects, isDefault, otherClusters }: Q
 
 /** Says which workloads have their replicas. */
 export const describeReplicas = ({ workloads, readyWorkloads: count }: QuestionOverview): string[] => [
-  ...workloads.map(({ object, ready, desired }) => `${formatResource(object)} has ${ready} of ${desired} replicas ready.`),
-  ...(count > 0 ? [`${formatCount(count, workloads.length > 0 ? 'related workload' : 'workload')} with all replicas ready.`] : []),
+  ...workloads.map(
+    ({ object, ready, desired }) => `${formatResource(object)} has ${ready} of ${desired} replicas ready.`,
+  ),
+  ...(count > 0
+    ? [`${formatCount(count, workloads.length > 0 ? 'related workload' : 'workload')} with all replicas ready.`]
+    : []),
 ];
 
 function describeFindings({ cluster, subjects, findings, otherFindings, gaps }: QuestionOverview): string[] {
@@ -60,7 +67,11 @@ export function describeChanges({ changes: { items, omitted, gaps, until } }: Qu
 /** Lists the parts of an overview that follow its topic. Their labels fit the CLI's column. */
 export const describeOverview = (overview: QuestionOverview): Entry[] =>
   [
-    { label: 'Health', lines: [...describeReplicas(overview), ...describeFindings(overview)], hasQuotes: true as const },
+    {
+      label: 'Health',
+      lines: [...describeReplicas(overview), ...describeFindings(overview)],
+      hasQuotes: true as const,
+    },
     { label: 'Seen', lines: overview.observations.map(formatWithResource) },
     { label: 'Incident', lines: describeIncidents(overview) },
     { label: 'Changes', lines: describeChanges(overview) },

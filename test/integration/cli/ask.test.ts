@@ -35,14 +35,21 @@ test('`ask` prints the health of what is named, continues its thread, and says h
   async function ask(...args: string[]) {
     const { length } = server.published;
     const running = mendgate('ask', ...args, '--server', server.address, '--token', tokenFor('ada'));
-    await expect.poll(() => server.drain().then(() => server.published.length), { timeout: 60_000 }).toBeGreaterThan(length);
+    await expect
+      .poll(() => server.drain().then(() => server.published.length), { timeout: 60_000 })
+      .toBeGreaterThan(length);
     await server.drain();
     server.advance(1);
     return running;
   }
   const { code, stdout } = await ask("What's wrong with cart?");
   expect(code).toBe(0);
-  for (const part of ['Deployment shop/cart in cluster demo', 'OOMKilled', 'No LLM', '--cluster demo --namespace shop --workload cart'])
+  for (const part of [
+    'Deployment shop/cart in cluster demo',
+    'OOMKilled',
+    'No LLM',
+    '--cluster demo --namespace shop --workload cart',
+  ])
     expect(stdout).toContain(part);
   expect((await ask('--continue', 'Since when?')).stdout).toContain('Deployment shop/cart in cluster demo');
 });

@@ -48,7 +48,10 @@ export interface TargetReader {
 }
 
 type ResourcePorts = Pick<Ports, 'store' | 'settings' | 'clusters' | 'aws' | 'evidence'>;
-type Place = Pick<Incident, 'tenant' | 'id' | 'project' | 'cluster' | 'namespace' | 'workload' | 'resource' | 'located'>;
+type Place = Pick<
+  Incident,
+  'tenant' | 'id' | 'project' | 'cluster' | 'namespace' | 'workload' | 'resource' | 'located'
+>;
 /** The ports that reading any kind of target needs. */
 export type TargetPorts = ResourcePorts & ProbePorts;
 /** `session` names the reader in audit logs. Only `createRefresh` adds to a cluster's history, and `clock` to that of AWS. */

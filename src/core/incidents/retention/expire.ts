@@ -12,7 +12,14 @@ import { indexes, keys, prefixes } from '../../platform/store/keys.ts';
 import { iterateIndex, iterateList, loadItem, parseList } from '../../platform/store/read.ts';
 import { createItem, deleteItem, parseItem, schemas, upsertItem } from '../../platform/store/schemas.ts';
 import { hasTemporaryChangeSince } from '../../temporary-changes/records.ts';
-import { type DeletionPorts, deleteContent, deleteItems, deleteQuestions, isInUse, releaseObject } from './delete-content.ts';
+import {
+  type DeletionPorts,
+  deleteContent,
+  deleteItems,
+  deleteQuestions,
+  isInUse,
+  releaseObject,
+} from './delete-content.ts';
 import { completeErasure, immediately } from './erase.ts';
 import { lifetimes, type Period } from './lifetimes.ts';
 

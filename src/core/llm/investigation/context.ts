@@ -101,7 +101,10 @@ export async function collectInitialObservations(context: ToolContext, backgroun
 const maxTopicLength = 7000;
 
 /** Collects the evidence for a question outside an incident: its overview, and what the rules saw. Tools read the rest. */
-export async function collectTopicObservations(context: ToolContext, overview: readonly Section[]): Promise<ToolResult[]> {
+export async function collectTopicObservations(
+  context: ToolContext,
+  overview: readonly Section[],
+): Promise<ToolResult[]> {
   const { subject, sendLogs } = context;
   const rules = describeDiagnosis(sendLogs ? subject.diagnosis : omitLogQuotes(subject.diagnosis), subject.scope);
   const signals = describeSignals(limitRecord(context));

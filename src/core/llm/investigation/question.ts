@@ -42,7 +42,8 @@ export interface QuestionResult extends Pick<QuestionRecord, 'answer' | 'failure
 /** Someone is waiting, and the worker has five minutes. */
 const timeLimitSeconds = 180;
 const maxEarlierAnswers = 3;
-const withoutIncident = 'There is no incident, so you cannot add a plan. If the user asks for a fix, say that they can open an incident.';
+const withoutIncident =
+  'There is no incident, so you cannot add a plan. If the user asks for a fix, say that they can open an incident.';
 const noAnswer = 'The evidence and the documents that were read do not answer this question.';
 
 /**

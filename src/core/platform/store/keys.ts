@@ -213,7 +213,8 @@ export const keys = {
   llmInvestigation: (tenant: string, incident: string, answerId: string) =>
     buildKey(llmPartition(tenant, incident), `${prefixes.llmInvestigation}${answerId}`),
   llmDayUsage: (tenant: string, day: string) => buildKey(llmBudgetPartition(tenant, day), 'USAGE'),
-  llmUserUsage: (tenant: string, day: string, user: string) => buildKey(llmBudgetPartition(tenant, day), `USER#${user}`),
+  llmUserUsage: (tenant: string, day: string, user: string) =>
+    buildKey(llmBudgetPartition(tenant, day), `USER#${user}`),
   /** An incident's share of a day's usage. */
   llmShare: (tenant: string, day: string, incident: string) =>
     buildKey(llmBudgetPartition(tenant, day), `SHARE#${incident}`),

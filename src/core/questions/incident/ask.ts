@@ -2,12 +2,12 @@ import type { Principal } from '../../../contracts/auth/principal.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { tenantLogId } from '../../../contracts/incidents/audit-log.ts';
 import type { Question, QuestionRequest } from '../../../contracts/llm/question.ts';
+import { refuseIfErased, requireIncident } from '../../incidents/transitions.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import { commit } from '../../platform/store/commit.ts';
 import { keys } from '../../platform/store/keys.ts';
 import { schemas, updateItem } from '../../platform/store/schemas.ts';
-import { refuseIfErased, requireIncident } from '../../incidents/transitions.ts';
 import { createQuestion, listOrigins, loadQuestion, maxQuestions, type QuestionRef, queueQuestion } from '../store.ts';
 
 type AskPorts = Pick<Ports, 'store' | 'clock'>;

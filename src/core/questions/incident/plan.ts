@@ -2,18 +2,6 @@ import type { FindingRecord, Incident } from '../../../contracts/incidents/incid
 import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
 import type { QuestionOrigin, QuestionPlan } from '../../../contracts/llm/question.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
-import { listNamedObjects, openLazily, readTargets } from '../../llm/fixes/read-targets.ts';
-import { loadSubject, openClients } from '../../llm/investigation/reads/open.ts';
-import { loadInvestigation } from '../../llm/investigation/store.ts';
-import { sanitizeReply, validateFinding } from '../../llm/investigation/validate.ts';
-import { filterPlannable } from '../../planning/suggestions.ts';
-import { findForeignTarget } from '../../platform/access/tenancy/plans.ts';
-import type { Ports } from '../../platform/ports/ports.ts';
-import type { Store } from '../../platform/ports/storage.ts';
-import { commit } from '../../platform/store/commit.ts';
-import { deriveId } from '../../platform/store/hash.ts';
-import { keys } from '../../platform/store/keys.ts';
-import { createItem, type Stored, schemas, updateItem } from '../../platform/store/schemas.ts';
 import { openResource } from '../../incidents/collect/readers.ts';
 import { findRequestObstacle, loadControlRecords } from '../../incidents/controls/list.ts';
 import { addCitations } from '../../incidents/proposals/citations.ts';
@@ -30,6 +18,18 @@ import {
   withChanges,
 } from '../../incidents/transitions.ts';
 import type { StepInput } from '../../incidents/workflow-state.ts';
+import { listNamedObjects, openLazily, readTargets } from '../../llm/fixes/read-targets.ts';
+import { loadSubject, openClients } from '../../llm/investigation/reads/open.ts';
+import { loadInvestigation } from '../../llm/investigation/store.ts';
+import { sanitizeReply, validateFinding } from '../../llm/investigation/validate.ts';
+import { filterPlannable } from '../../planning/suggestions.ts';
+import { findForeignTarget } from '../../platform/access/tenancy/plans.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+import type { Store } from '../../platform/ports/storage.ts';
+import { commit } from '../../platform/store/commit.ts';
+import { deriveId } from '../../platform/store/hash.ts';
+import { keys } from '../../platform/store/keys.ts';
+import { createItem, type Stored, schemas, updateItem } from '../../platform/store/schemas.ts';
 import { listQuestionAuthors, loadAsker } from '../asker.ts';
 import { isFixOverdue, listOrigins, loadQuestion, queueQuestion } from '../store.ts';
 

@@ -13,8 +13,8 @@ import type { Store } from '../../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
 import { listItems } from '../../platform/store/read.ts';
 import { anyRequest, type ItemSchema, schemas } from '../../platform/store/schemas.ts';
-import { askModel } from './ask.ts';
 import { type IncidentRef, listQuestions, type QuestionRef } from '../store.ts';
+import { askModel } from './ask.ts';
 
 const load = async <T>(store: Store, { tenant, incident }: IncidentRef, schema: ItemSchema<T>, prefix: string) =>
   (await listItems(store, schema, incidentPartition(tenant, incident), prefix)).map(({ value }) => value);

@@ -4,7 +4,12 @@ import type { QuestionOverview } from '../../../contracts/llm/overview.ts';
 import type { QuestionOrigin } from '../../../contracts/llm/question.ts';
 import { getProjectLimit } from '../../../contracts/tenancy/project.ts';
 import { toSentence } from '../../../text/text.ts';
-import { describeChanges, describeIncidents, describeReplicas, describeTopic } from '../../../views/questions/overview.ts';
+import {
+  describeChanges,
+  describeIncidents,
+  describeReplicas,
+  describeTopic,
+} from '../../../views/questions/overview.ts';
 import { canApprove } from '../../approvals/approvers.ts';
 import { type Section, toSection } from '../../llm/investigation/budget.ts';
 import { collectTopicObservations } from '../../llm/investigation/context.ts';

@@ -38,8 +38,7 @@ const maxSubjects = 10;
 const maxSearchedIncidents = 50;
 const maxIncidents = 3;
 
-const getNamespace = (subject: Resource) =>
-  isAwsResource(subject) ? undefined : (subject.namespace ?? subject.name);
+const getNamespace = (subject: Resource) => (isAwsResource(subject) ? undefined : (subject.namespace ?? subject.name));
 
 /**
  * Reads a topic, and opens what a model may read further.
@@ -68,12 +67,16 @@ export async function examineTopic(
     const workload = resource && !isAwsResource(resource) ? resource.name : undefined;
     return { tenant, id: thread, project, cluster, namespace, workload, resource, spansProjects: true } as const;
   });
-  const regions = cluster === undefined && subjects.length === 0 && (await mayReadAws(ports, user)) ? ports.aws.regions : [];
+  const regions =
+    cluster === undefined && subjects.length === 0 && (await mayReadAws(ports, user)) ? ports.aws.regions : [];
   const parts = [];
   for (const target of targets) parts.push(await readTarget(ports, target, subjects, { at, regions }));
 
   const [first] = parts as [Part, ...Part[]];
-  const reads = keepFirst(parts.flatMap(({ record }) => record.reads), ({ query }) => formatQuery(query));
+  const reads = keepFirst(
+    parts.flatMap(({ record }) => record.reads),
+    ({ query }) => formatQuery(query),
+  );
   const diagnosis: Diagnosis = {
     ...first.diagnosis,
     findings: parts.flatMap((part) => part.diagnosis.findings),
@@ -82,7 +85,8 @@ export async function examineTopic(
   };
   const context = await openReadContext(ports, { ...first.target, diagnosis }, { ...first.record, reads }, user);
   const record = limitRecord(context);
-  const changes = regions.length > 0 ? await listAccountChanges(ports.store, tenant, regions, at) : listRecordedChanges(record);
+  const changes =
+    regions.length > 0 ? await listAccountChanges(ports.store, tenant, regions, at) : listRecordedChanges(record);
   const incidents = await listOpenIncidents(ports.store, tenant, topic);
   return { context, overview: { ...buildOverview(topic, context.subject, record, changes), incidents } };
 }
@@ -115,7 +119,11 @@ async function readTarget(
       ? { aws: createAwsEvidence(ports.aws, { kind: 'AWS::Account::Region', name: region, region }) }
       : { notExamined: 'You have access to no cluster or AWS account.' };
     const nothing = { healthy: false, findings: [], evidenceGaps: [] };
-    return { target, record: { ...empty, reads: [], ...place }, diagnosis: { schema: 'mendgate.diagnosis/1', source: 'none', ...nothing } };
+    return {
+      target,
+      record: { ...empty, reads: [], ...place },
+      diagnosis: { schema: 'mendgate.diagnosis/1', source: 'none', ...nothing },
+    };
   }
   const scope = namespace === undefined ? {} : { namespace };
   const named = subjects.filter((item) => item.kind !== 'Namespace' && getNamespace(item) === namespace);
@@ -123,26 +131,36 @@ async function readTarget(
   const diagnosis = toDiagnosis(diagnose(record, scope));
   if (named.length === 0) return { target, record, diagnosis };
   // An alert that has resolved says where to look, and is no sign of a failure.
-  const { observations = [] } = diagnose(record, { alerts: named.map((item) => ({ resource: item, isResolved: true })) });
+  const { observations = [] } = diagnose(record, {
+    alerts: named.map((item) => ({ resource: item, isResolved: true })),
+  });
   return { target, record, diagnosis: { ...diagnosis, observations } };
 }
 
 async function listAccountChanges(store: Store, tenant: string, regions: readonly string[], to: Instant) {
   const from = addSeconds(to, -recentSeconds);
-  const histories = await Promise.all(regions.map((region) => listRegionChanges(store, { tenant, cluster: getAwsHistory(region), from, to })));
+  const histories = await Promise.all(
+    regions.map((region) => listRegionChanges(store, { tenant, cluster: getAwsHistory(region), from, to })),
+  );
   const changes: Change[] = histories.flatMap((history) => history.changes);
   return { changes, gaps: describeGaps(histories.flatMap(({ gaps }) => gaps)) };
 }
 
 async function listOpenIncidents(store: Store, tenant: string, { cluster, subjects }: FoundTopic) {
-  const { items } = await store.queryIndex({ list: indexes.incidents(tenant), newestFirst: true, limit: maxSearchedIncidents });
+  const { items } = await store.queryIndex({
+    list: indexes.incidents(tenant),
+    newestFirst: true,
+    limit: maxSearchedIncidents,
+  });
   return parseList(schemas.incident, items)
     .map(({ value }) => value)
     .filter((incident) => !hasEnded(incident.status) && incident.cluster === cluster)
     .filter(
       ({ namespace, resource }) =>
         subjects.length === 0 ||
-        subjects.some((item) => (isAwsResource(item) ? item.name === resource?.name : getNamespace(item) === namespace)),
+        subjects.some((item) =>
+          isAwsResource(item) ? item.name === resource?.name : getNamespace(item) === namespace,
+        ),
     )
     .slice(0, maxIncidents)
     .map((incident) => ({ id: incident.id, title: formatIncidentTitle(incident) }));

@@ -43,7 +43,12 @@ export function buildOverview(
     ref === undefined || ref.type === 'file' || ref.namespace === undefined || isInReadScope(scope, ref.namespace);
 
   const listed = record.reads.flatMap(({ result }) => (result.is === 'objects' ? result.objects : []));
-  const replicas = countReplicas(keepFirst(listed.filter(({ kind }) => longRunningKinds.some((item) => item === kind)), toObjectKey))
+  const replicas = countReplicas(
+    keepFirst(
+      listed.filter(({ kind }) => longRunningKinds.some((item) => item === kind)),
+      toObjectKey,
+    ),
+  )
     .map(({ object, ready, desired }) => ({ object: toTarget(object), ready, desired }))
     .filter(({ object }) => isRelevant(object));
   const isNamed = (object: Resource) => subjects.some((subject) => isSameTarget(subject, object));
@@ -52,8 +57,8 @@ export function buildOverview(
     ...replicas.filter(({ object, ready, desired }) => !isNamed(object) && ready < desired),
   ];
 
-  const visible = keepFirst(diagnosis.findings, ({ object, cause }) => `${toTargetKey(object)} ${cause.id}`).filter(({ object }) =>
-    isResourceInScope(scope, object),
+  const visible = keepFirst(diagnosis.findings, ({ object, cause }) => `${toTargetKey(object)} ${cause.id}`).filter(
+    ({ object }) => isResourceInScope(scope, object),
   );
   const findings = visible
     .filter(({ object, affected }) => [object, ...affected].some(isRelevant))
@@ -90,7 +95,9 @@ export function buildOverview(
 /** Returns a test for what belongs to some subjects: all in a namespace, and the dependencies and configuration of a workload. */
 function createRelevanceTest(cluster: ClusterState, subjects: readonly Resource[]): (item: Resource) => boolean {
   if (subjects.length === 0 || subjects.some(isAwsResource)) return () => true;
-  const workloads = subjects.flatMap((subject) => (subject.kind === 'Namespace' ? [] : (findObject(cluster, subject) ?? [])));
+  const workloads = subjects.flatMap((subject) =>
+    subject.kind === 'Namespace' ? [] : (findObject(cluster, subject) ?? []),
+  );
   const services = workloads.flatMap((object) => listServices(cluster, object));
   const path = [...findDependencyPath(cluster, [...workloads, ...services]).values()];
   const settings = path.flatMap(({ object }) => (object ? listConfigMaps(cluster, findView(cluster, object)) : []));

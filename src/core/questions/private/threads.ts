@@ -37,7 +37,10 @@ export const nameThread = (startedAt: Instant, ...parts: string[]): string =>
   `${formatIdStart(startedAt)}-${deriveId(...parts).slice(0, 12)}`;
 
 const formatIdStart = (at: Instant): string =>
-  privateThreadPrefix + Math.floor(toMillis(at) / 1000).toString(36).padStart(7, '0');
+  privateThreadPrefix +
+  Math.floor(toMillis(at) / 1000)
+    .toString(36)
+    .padStart(7, '0');
 
 /** Someone else may hold a service token, or a sign-in that they issued, so those do not open the user's own threads. */
 function getKey(user: Principal, thread: string) {

@@ -34,7 +34,13 @@ const maxSearchedNamespaces = 20;
 const maxRegions = 3;
 const maxListBytes = 8_000_000;
 const searchedKinds = [...longRunningKinds, 'CronJob'] as const;
-const searchedAwsKinds = ['AWS::Lambda::Function', 'AWS::ECS::Service', 'AWS::RDS::DBInstance', 'AWS::SQS::Queue', 'AWS::DynamoDB::Table'];
+const searchedAwsKinds = [
+  'AWS::Lambda::Function',
+  'AWS::ECS::Service',
+  'AWS::RDS::DBInstance',
+  'AWS::SQS::Queue',
+  'AWS::DynamoDB::Table',
+];
 /** A chart often puts the name of its release before that of a workload. */
 const nameLabels = ['app.kubernetes.io/name', 'app'];
 /** What Kubernetes adds to the name of a workload for a pod: an ordinal, or one or two hashes without vowels. */
@@ -43,7 +49,9 @@ const podSuffix = /-(?:\d+|(?:[b-df-hj-np-tv-xz\d]{6,10}-)?[b-df-hj-np-tv-xz2-9]
 /** Lists the words that can be names. `cart.shop` also has its parts, and the name of a pod that of its workload. */
 function listWords(text: string): ReadonlySet<string> {
   const words = text.toLowerCase().split(/[^\p{L}\d._-]+/u);
-  return new Set(words.flatMap((word) => [word, ...word.split('.')]).flatMap((word) => [word, word.replace(podSuffix, '')]));
+  return new Set(
+    words.flatMap((word) => [word, ...word.split('.')]).flatMap((word) => [word, word.replace(podSuffix, '')]),
+  );
 }
 
 /**
@@ -77,14 +85,19 @@ export async function findTopic(
   });
 
   const withWorkloads = matches.filter(({ subjects }) => subjects.some(({ kind }) => kind !== 'Namespace'));
-  const [best, ...others] = withWorkloads.length > 0 ? withWorkloads : matches.filter(({ subjects }) => subjects.length > 0);
+  const [best, ...others] =
+    withWorkloads.length > 0 ? withWorkloads : matches.filter(({ subjects }) => subjects.length > 0);
   if (best) return toTopic(best, others);
   const hasAws = await mayReadAws(ports, user);
   const resource = hasAws && named.length === 0 ? await searchAws(ports, search) : undefined;
   if (resource) return toTopic({ subjects: [resource] });
 
   const [first, ...rest] = territories;
-  if (previous && !previous.isDefault && (previous.cluster ? previous.cluster === first?.cluster : hasAws && named.length === 0)) {
+  if (
+    previous &&
+    !previous.isDefault &&
+    (previous.cluster ? previous.cluster === first?.cluster : hasAws && named.length === 0)
+  ) {
     const subjects = previous.subjects.filter((item) => !previous.cluster || first?.isOwn(item.namespace ?? item.name));
     if (subjects.length > 0) return toTopic({ cluster: previous.cluster, subjects });
   }
@@ -93,13 +106,25 @@ export async function findTopic(
 }
 
 /** Lists the clusters in which a user has anything, with the preferred one first. */
-async function listTerritories(ports: TopicPorts, user: Principal, preferred: string | undefined): Promise<Territory[]> {
+async function listTerritories(
+  ports: TopicPorts,
+  user: Principal,
+  preferred: string | undefined,
+): Promise<Territory[]> {
   const projects = await listProjects(ports.store, user.tenant);
-  const territories = (await listConnectedClusters(ports, user.tenant)).map(({ id: cluster, namespaces: connected }) => {
-    const isOwn = (namespace?: string) => canAccessProject(user, findOwningProject(projects, { cluster, namespace }));
-    const assigned = projects.flatMap(({ scopes }) => scopes).flatMap((scope) => (scope.cluster === cluster && scope.namespace) || []);
-    return { cluster, isOwn, namespaces: (connected ?? (isOwn() ? undefined : assigned))?.filter((name) => isOwn(name)) };
-  });
+  const territories = (await listConnectedClusters(ports, user.tenant)).map(
+    ({ id: cluster, namespaces: connected }) => {
+      const isOwn = (namespace?: string) => canAccessProject(user, findOwningProject(projects, { cluster, namespace }));
+      const assigned = projects
+        .flatMap(({ scopes }) => scopes)
+        .flatMap((scope) => (scope.cluster === cluster && scope.namespace) || []);
+      return {
+        cluster,
+        isOwn,
+        namespaces: (connected ?? (isOwn() ? undefined : assigned))?.filter((name) => isOwn(name)),
+      };
+    },
+  );
   return territories
     .filter(({ namespaces }) => namespaces?.length !== 0)
     .sort((a, b) => Number(b.cluster === preferred) - Number(a.cluster === preferred));
@@ -116,11 +141,14 @@ interface Search {
 }
 
 /** Returns a function that records why a place could not be searched, and finds nothing. */
-const toGap = ({ gaps }: Search, place: string) => (error: unknown): [] => {
-  if (!(error instanceof MendgateError)) throw error;
-  if (![...gaps].some((gap) => gap.startsWith(`${place} `))) gaps.add(`${place} could not be searched: ${error.message}`);
-  return [];
-};
+const toGap =
+  ({ gaps }: Search, place: string) =>
+  (error: unknown): [] => {
+    if (!(error instanceof MendgateError)) throw error;
+    if (![...gaps].some((gap) => gap.startsWith(`${place} `)))
+      gaps.add(`${place} could not be searched: ${error.message}`);
+    return [];
+  };
 
 async function searchCluster({ clusters }: TopicPorts, territory: Territory, search: Search): Promise<Resource[]> {
   const { cluster, namespaces, isOwn } = territory;
@@ -142,15 +170,23 @@ async function searchCluster({ clusters }: TopicPorts, territory: Territory, sea
 }
 
 /** Selects the workloads that words name, and the named namespaces that have none of them. */
-function matchNames(words: ReadonlySet<string>, workloads: readonly KubeObject[], namespaces: readonly string[]): Resource[] {
+function matchNames(
+  words: ReadonlySet<string>,
+  workloads: readonly KubeObject[],
+  namespaces: readonly string[],
+): Resource[] {
   const byName = workloads.filter(({ metadata }) => words.has(metadata.name));
   const isUnmatched = (word: string) =>
     words.has(word) && !namespaces.includes(word) && !byName.some(({ metadata }) => metadata.name === word);
-  const byLabel = workloads.filter(({ metadata }) => nameLabels.some((label) => isUnmatched(metadata.labels?.[label] || ' ')));
+  const byLabel = workloads.filter(({ metadata }) =>
+    nameLabels.some((label) => isUnmatched(metadata.labels?.[label] || ' ')),
+  );
   const matched = [...new Set([...byName, ...byLabel])].map(toTarget);
   // A namespace says which of several workloads with one name is meant.
   const isInNamed = ({ namespace = '' }: Resource) => namespaces.includes(namespace);
-  const selected = matched.filter((item) => isInNamed(item) || !matched.some((other) => other.name === item.name && isInNamed(other)));
+  const selected = matched.filter(
+    (item) => isInNamed(item) || !matched.some((other) => other.name === item.name && isInNamed(other)),
+  );
   const whole = namespaces.filter((name) => !selected.some(({ namespace }) => namespace === name));
   return [...selected, ...whole.map((name) => ({ kind: 'Namespace', name }))];
 }

@@ -53,7 +53,9 @@ test("an MCP client can diagnose, search, read and propose, but not approve, eve
   const [{ id: action, params }] = finding.actions;
   expect((await call('list_actions', { id: action })).params.properties).toHaveProperty('memoryLimit');
   const asking = call('ask', { text: 'Why does cart restart?' });
-  await expect.poll(async () => (await server.send('GET', '/api/v1/questions', { as: 'owner' })).body.items).toHaveLength(1);
+  await expect
+    .poll(async () => (await server.send('GET', '/api/v1/questions', { as: 'owner' })).body.items)
+    .toHaveLength(1);
   await server.drain();
   const answer = await asking;
   expect(answer.overview.findings).toMatchObject([{ title: finding.cause.title }]);

@@ -4,10 +4,10 @@ import { describe, expect, test } from 'vitest';
 import { Conversation } from '../../../../src/contracts/api/llm.ts';
 import { QuestionList } from '../../../../src/contracts/llm/question.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
-import { queueQuestion } from '../../../../src/core/questions/store.ts';
 import { keys } from '../../../../src/core/platform/store/keys.ts';
 import { requireItem } from '../../../../src/core/platform/store/read.ts';
 import { createItem, schemas, updateItem } from '../../../../src/core/platform/store/schemas.ts';
+import { queueQuestion } from '../../../../src/core/questions/store.ts';
 import { splitAtQuote } from '../../../../src/shared/llm/quotes.ts';
 import {
   type AgentInput,

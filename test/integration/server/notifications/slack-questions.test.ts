@@ -83,7 +83,11 @@ test("a mention outside an incident's thread is answered once, and only to its s
   const { server, slack, send, listQuestions } = await setUp();
   const posted = slack.received.length;
   const mention = buildMention('UADA', 'Why does cart restart?', { channel: 'C200', thread_ts: undefined });
-  for (const event of [mention, mention, buildMention('UADA', 'Since when?', { channel: 'C200', thread_ts: mention.event.ts })]) {
+  for (const event of [
+    mention,
+    mention,
+    buildMention('UADA', 'Since when?', { channel: 'C200', thread_ts: mention.event.ts }),
+  ]) {
     server.advance(1);
     await send(event);
     await server.drain();

@@ -1,7 +1,7 @@
 // @module-tag slow
 import { describe, expect, test } from 'vitest';
-import { routes } from '../../../../src/contracts/api/routes/registry.ts';
 import type { LlmUsageReport } from '../../../../src/contracts/api/llm.ts';
+import { routes } from '../../../../src/contracts/api/routes/registry.ts';
 import type { LlmSettings } from '../../../../src/contracts/config/llm.ts';
 import { sweep } from '../../../../src/core/steps/sweep.ts';
 import { describeOverview, toIncidentRequest } from '../../../../src/views/questions/overview.ts';
@@ -13,7 +13,7 @@ import { startDemoServer, startOutage } from '../../../support/server/demo.ts';
 import { expectProblem, type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
 import { askPrivately, clientFor, readThread, sendQuestion } from '../../../support/server/private-questions.ts';
 import { answerWithFix, getDetails, startServerWithLlm } from '../../../support/server/reasoning.ts';
-import { type Client, administer } from '../../../support/server/tenancy.ts';
+import { administer, type Client } from '../../../support/server/tenancy.ts';
 import { findPendingApproval, tenant } from '../../../support/server/test-server.ts';
 
 const ask = (server: HttpTestServer, text: string, thread?: string) =>
@@ -70,7 +70,9 @@ describe('without a model', () => {
 describe('with a model', () => {
   const read = { calls: [{ tool: 'objects', kind: 'Deployment', name: 'cart' }] };
   const explain = (input: AgentInput) =>
-    input.turn === 0 ? read : callAnswer({ statements: [buildStatement(input, 'Its limit is low.', '"memory":"64Mi"')] });
+    input.turn === 0
+      ? read
+      : callAnswer({ statements: [buildStatement(input, 'Its limit is low.', '"memory":"64Mi"')] });
 
   test('the answer cites what was read, and a follow-up continues the conversation', async () => {
     const { server, requests } = await startServerWithLlm({ question: explain });
@@ -89,7 +91,10 @@ describe('with a model', () => {
   });
 
   test('nothing is planned, notified or counted, until the user opens an incident', async () => {
-    const { server } = await startServerWithLlm({ question: (input) => answerWithFix(input) }, { usersWithEmail: ['ada', 'bob'] });
+    const { server } = await startServerWithLlm(
+      { question: (input) => answerWithFix(input) },
+      { usersWithEmail: ['ada', 'bob'] },
+    );
     const slack = await setUpSlack(server);
     const readStatistics = () =>
       Promise.all(
@@ -147,8 +152,12 @@ describe('with a model', () => {
     });
     const { thread } = await ask(server, 'Why does cart restart?');
     expect(await ask(server, 'Why does web run?')).toHaveProperty('answer');
-    expect((await ask(server, 'Since when?', thread)).notes).toEqual([expect.stringContaining('budget for this question')]);
-    expect((await ask(server, 'And search?')).notes).toEqual([expect.stringContaining('budget for your questions today')]);
+    expect((await ask(server, 'Since when?', thread)).notes).toEqual([
+      expect.stringContaining('budget for this question'),
+    ]);
+    expect((await ask(server, 'And search?')).notes).toEqual([
+      expect.stringContaining('budget for your questions today'),
+    ]);
     expect(await askPrivately(server, clientFor(server, 'bob'), 'And search?')).toHaveProperty('answer');
     server.advance(86_400);
     expect(await ask(server, 'And search?')).toHaveProperty('answer');
@@ -168,7 +177,10 @@ describe('a thread', () => {
   test('can be read by nobody else, through any route', async () => {
     const { server } = await startServerWithLlm();
     const { thread } = await ask(server, 'Did I break cart on purpose?');
-    const created = await server.send('POST', '/api/v1/tokens', { as: 'ada', body: { name: 'ci', scopes: ['propose'] } });
+    const created = await server.send('POST', '/api/v1/tokens', {
+      as: 'ada',
+      body: { name: 'ci', scopes: ['propose'] },
+    });
     const token: Client = (method, path, body) =>
       server.send(method, `/api/v1${path}`, { body, headers: { authorization: `Bearer ${created.body.token}` } });
     const paths = routes.flatMap(({ method, path }) =>
@@ -188,7 +200,8 @@ describe('a thread', () => {
     const ada = clientFor(server, 'ada');
     const thread = await sendQuestion(ada, 'Is cart healthy?');
     expectProblem(await ada('POST', '/questions', { text: 'Well?', thread }), 409, 'Conflict');
-    for (const text of [' ', 'x'.repeat(2001)]) expectProblem(await ada('POST', '/questions', { text }), 400, 'InvalidInput');
+    for (const text of [' ', 'x'.repeat(2001)])
+      expectProblem(await ada('POST', '/questions', { text }), 400, 'InvalidInput');
     expectProblem(await clientFor(server, 'vera')('POST', '/questions', { text: 'Why?' }), 403, 'Forbidden');
     for (let count = 1; count < 30; count++) await sendQuestion(ada, 'Again?');
     expectProblem(await ada('POST', '/questions', { text: 'Again?' }), 429, 'Throttled');
@@ -199,7 +212,10 @@ describe('a thread', () => {
   test('is deleted with all that it has stored, after the retention period of evidence', async () => {
     const { server } = await startServerWithLlm();
     const { thread } = await ask(server, 'Why does cart restart?');
-    const count = () => server.database.prepare('SELECT count(*) AS n FROM records WHERE pk LIKE ?1 OR sk = ?2').get(`%#${thread}`, thread)?.n;
+    const count = () =>
+      server.database
+        .prepare('SELECT count(*) AS n FROM records WHERE pk LIKE ?1 OR sk = ?2')
+        .get(`%#${thread}`, thread)?.n;
     const sweepAfter = async (days: number) => {
       server.age(days * 86_400);
       await sweep.run(server.ports, { tenant });

@@ -3,7 +3,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { createAws } from '../../../../src/adapters/aws-resources/accounts.ts';
 import type { EvidenceClient } from '../../../../src/core/platform/ports/evidence-sources.ts';
-import { toFakeAccount, readReport } from '../../../support/aws-reports.ts';
+import { readReport, toFakeAccount } from '../../../support/aws-reports.ts';
 import { region, startFakeAws } from '../../../support/fakes/fake-aws.ts';
 import { startGitHost, token } from '../../../support/fakes/git-host.ts';
 import { buildStatement, callAnswer, readAgentInput } from '../../../support/llm/agent-script.ts';
@@ -18,7 +18,11 @@ const payroll = { namespace: 'payroll' };
 const database = { engine: 'postgres', host: 'ledger.payroll', service: { ...payroll, name: 'ledger' } } as const;
 
 const sharedSources: EvidenceClient[] = [
-  { ...buildMetricStore([buildSeries({ ...payroll, job: canary }, [1])]), isProjectSource: false, canLimitMetrics: true },
+  {
+    ...buildMetricStore([buildSeries({ ...payroll, job: canary }, [1])]),
+    isProjectSource: false,
+    canLimitMetrics: true,
+  },
   buildLogStore([{ ...payroll, text: canary }]),
   {
     name: 'ledger',
@@ -62,7 +66,9 @@ const awsCalls: ScriptedCall[] = [
 async function setUp(shopScopes = listShopProjects('demo')[0]?.scopes.slice(0, 2)) {
   // No project owns `archive`, `kube-system` or the cluster-scoped objects, and they have the canary too.
   const cluster = await loadShopCluster();
-  const { connection, calls: awsRequests } = await startFakeAws(toFakeAccount(readReport('workers-stop-polling').account));
+  const { connection, calls: awsRequests } = await startFakeAws(
+    toFakeAccount(readReport('workers-stop-polling').account),
+  );
   const aws = createAws({ regions: [region], actions: [], connect: async () => connection });
   const all = [...calls, ...awsCalls];
   const { server, requests } = await startServerWithLlm(
@@ -78,7 +84,10 @@ async function setUp(shopScopes = listShopProjects('demo')[0]?.scopes.slice(0, 2
         aws,
         clusters: { open: async () => cluster },
         evidence: {
-          open: async ({ project }) => [...sharedSources, ...(project === 'HR' ? [buildMcpServer({ text: canary })] : [])],
+          open: async ({ project }) => [
+            ...sharedSources,
+            ...(project === 'HR' ? [buildMcpServer({ text: canary })] : []),
+          ],
         },
       }),
     },
@@ -178,7 +187,11 @@ test('a question is answered with the rights of that moment, and an answer is hi
 
 test("a token for one project has that project's limits, whoever has created it", async () => {
   const { server, ask } = await setUp();
-  const created = await administer(server, 'POST', '/tokens', { name: 'agent', scopes: ['propose'], projects: ['SHOP'] });
+  const created = await administer(server, 'POST', '/tokens', {
+    name: 'agent',
+    scopes: ['propose'],
+    projects: ['SHOP'],
+  });
   const agent: Client = (method, path, body) =>
     server.send(method, `/api/v1${path}`, { body, headers: { authorization: `Bearer ${created.token}` } });
   const { all, answer } = await ask(agent, 'Read about ledger');

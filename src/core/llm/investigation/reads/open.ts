@@ -36,7 +36,10 @@ import { resolveReadScope } from './scope.ts';
 
 /** What is read about: an incident, or the topic of a question outside one. `id` is what pays for the reads. */
 export interface ReadTarget
-  extends Pick<Incident, 'tenant' | 'id' | 'project' | 'cluster' | 'namespace' | 'workload' | 'resource' | 'located' | 'diagnosis'> {
+  extends Pick<
+    Incident,
+    'tenant' | 'id' | 'project' | 'cluster' | 'namespace' | 'workload' | 'resource' | 'located' | 'diagnosis'
+  > {
   /** Set to read in every project of the user. `project` then only selects evidence sources and repositories. */
   spansProjects?: true;
 }
@@ -68,7 +71,15 @@ export async function loadSubject(
   const projects = await listProjects(store, tenant);
   const shared = (await settings.read(tenant, 'llm')).value.projectsMayRead;
   return {
-    scope: resolveReadScope(incident, clusterState, { projects, cluster, project, user, spansProjects, shared, connected }),
+    scope: resolveReadScope(incident, clusterState, {
+      projects,
+      cluster,
+      project,
+      user,
+      spansProjects,
+      shared,
+      connected,
+    }),
     resource: listEntries(clusterState.aws)[0]?.object ?? incident.located?.resource ?? incident.resource,
     runbooks: await loadOfferedRunbooks(store, incident),
     inspector: await loadCommandInspector((await settings.read(tenant, 'guard')).value),
