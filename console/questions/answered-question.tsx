@@ -5,7 +5,7 @@ import type { ReactNode } from 'react';
 import type { QuestionOverview } from '../../src/contracts/llm/overview.ts';
 import type { PrivateQuestion } from '../../src/contracts/llm/private-thread.ts';
 import { describeStep } from '../../src/views/llm/investigation.ts';
-import { describeOverview, describeTopic } from '../../src/views/questions/overview.ts';
+import { describeOverview, describeTopic, type OverviewPart } from '../../src/views/questions/overview.ts';
 import { ChangeList } from '../changes/change-list.tsx';
 import { EvidenceLines } from '../components/evidence-lines.tsx';
 import { LlmLabel } from '../components/labels.tsx';
@@ -59,18 +59,18 @@ export function AnsweredQuestion({ question }: { question: PrivateQuestion }): R
 
 const Overview = ({ overview }: { overview: QuestionOverview }): ReactNode => (
   <SpaceBetween size="s">
-    {describeOverview(overview).map(({ label, lines }) => (
-      <div key={label}>
-        <Box variant="awsui-key-label">{label}</Box>
-        {renderPart(label, lines, overview)}
+    {describeOverview(overview).map((part) => (
+      <div key={part.label}>
+        <Box variant="awsui-key-label">{part.label}</Box>
+        {renderPart(part, overview)}
       </div>
     ))}
   </SpaceBetween>
 );
 
-function renderPart(label: string, lines: readonly string[], { changes, incidents }: QuestionOverview): ReactNode {
-  if (label === 'Changes') return <ChangeList report={changes} initialCount={5} />;
-  if (label === 'Incident')
+function renderPart({ shows, lines, hasQuotes }: OverviewPart, { changes, incidents }: QuestionOverview): ReactNode {
+  if (shows === 'changes') return <ChangeList report={changes} initialCount={5} />;
+  if (shows === 'incidents')
     return incidents.map(({ id, title }) => (
       <div key={id}>
         <RouterLink href={`/incidents/${encodeURIComponent(id)}`}>
@@ -79,7 +79,7 @@ function renderPart(label: string, lines: readonly string[], { changes, incident
       </div>
     ));
   return [...new Set(lines)].map((line) =>
-    line.startsWith('> ') ? (
+    hasQuotes && line.startsWith('> ') ? (
       <Box key={line} color="text-body-secondary" padding={{ left: 'm' }}>
         <InlineText text={line.slice(2)} maxLength={600} />
       </Box>

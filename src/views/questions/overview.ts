@@ -33,7 +33,7 @@ export const describeReplicas = ({ workloads, readyWorkloads: count }: QuestionO
     ({ object, ready, desired }) => `${formatResource(object)} has ${ready} of ${desired} replicas ready.`,
   ),
   ...(count > 0
-    ? [`${formatCount(count, workloads.length > 0 ? 'related workload' : 'workload')} with all replicas ready.`]
+    ? [`${formatCount(count, workloads.length > 0 ? 'other workload' : 'workload')} with all replicas ready.`]
     : []),
 ];
 
@@ -58,14 +58,18 @@ export const describeIncidents = ({ incidents }: QuestionOverview): string[] =>
 export function describeChanges({ changes: { items, omitted, gaps, until } }: QuestionOverview): string[] {
   if (items.length + omitted + gaps.length === 0) return [noChangesMessage];
   return [
+    ...(items.length === 0 ? ['No change is known.'] : []),
     ...items.map((change) => summarizeChange(change, { today: until })),
     ...(omitted > 0 ? [`${formatCount(omitted, 'more change')}.`] : []),
     ...gaps.map((gap) => addPeriod(`${gapLabel}: ${gap}`)),
   ];
 }
 
+/** A part of an overview. `shows` names the field for which the console has a richer form than its lines. */
+export type OverviewPart = Entry & { shows?: 'incidents' | 'changes' };
+
 /** Lists the parts of an overview that follow its topic. Their labels fit the CLI's column. */
-export const describeOverview = (overview: QuestionOverview): Entry[] =>
+export const describeOverview = (overview: QuestionOverview): OverviewPart[] =>
   [
     {
       label: 'Health',
@@ -73,8 +77,8 @@ export const describeOverview = (overview: QuestionOverview): Entry[] =>
       hasQuotes: true as const,
     },
     { label: 'Seen', lines: overview.observations.map(formatWithResource) },
-    { label: 'Incident', lines: describeIncidents(overview) },
-    { label: 'Changes', lines: describeChanges(overview) },
+    { label: 'Incident', shows: 'incidents' as const, lines: describeIncidents(overview) },
+    { label: 'Changes', shows: 'changes' as const, lines: describeChanges(overview) },
     { label: 'Unknown', lines: overview.gaps.map(addPeriod) },
   ].filter(({ lines }) => lines.length > 0);
 

@@ -28,7 +28,7 @@ import { fitSections, type Section, toSection, withShare } from './budget.ts';
 import { describeAwsEvidence } from './reads/aws/resources.ts';
 import { describeCluster, describeSignals } from './reads/cluster.ts';
 import { limitRecord, type ToolContext, type ToolResult } from './reads/reader.ts';
-import { describeReadScope, isInReadScope, isResourceInScope, type ReadScope } from './reads/scope.ts';
+import { describeReadScope, isLineInScope, isResourceInScope, type ReadScope } from './reads/scope.ts';
 import { listSignals, MetricType } from './reads/signals.ts';
 import { describeMcpServers } from './reads/sources/mcp.ts';
 import { formatLabels } from './render.ts';
@@ -193,8 +193,7 @@ const maxDetailedFindings = 3;
 /** Gives the model the diagnosis from which every first screen is made. Only the walls between projects take something away. */
 function describeDiagnosis(diagnosis: Diagnosis, scope: ReadScope): { main: Section[]; gaps: Section[] } {
   const { findings, observations = [], evidenceGaps, starting = [], missingSignals = [], idle } = diagnosis;
-  const isVisible = ({ ref }: Pick<CitedLine, 'ref'>) =>
-    ref === undefined || ref.type === 'file' || ref.namespace === undefined || isInReadScope(scope, ref.namespace);
+  const isVisible = (line: Pick<CitedLine, 'ref'>) => isLineInScope(scope, line);
   const renderEvidence = (evidence: readonly CitedLine[]) =>
     evidence.filter(isVisible).map((line) => `  ${line.from}: ${formatWithDiff(line).join('\n    ')}`);
   const described = findings.map(({ object, cause, confidence, evidence, affected, gaps = [] }) => {

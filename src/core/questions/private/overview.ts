@@ -16,7 +16,7 @@ import type { ClusterState } from '../../evidence/types.ts';
 import { findObject } from '../../llm/fixes/targets.ts';
 import { splitInstalled } from '../../llm/investigation/reads/changes.ts';
 import { findView, listConfigMaps } from '../../llm/investigation/reads/focus.ts';
-import { isInReadScope, isResourceInScope } from '../../llm/investigation/reads/scope.ts';
+import { isLineInScope, isResourceInScope } from '../../llm/investigation/reads/scope.ts';
 import { countReplicas } from '../../llm/investigation/render.ts';
 import type { InvestigationSubject } from '../../llm/investigation/subject.ts';
 import { keepFirst } from '../../platform/common/keep-first.ts';
@@ -39,8 +39,7 @@ export function buildOverview(
   const { subjects } = topic;
   const cluster = createClusterState(record);
   const isRelevant = createRelevanceTest(cluster, subjects);
-  const isVisible = ({ ref }: Pick<CitedLine, 'ref'>) =>
-    ref === undefined || ref.type === 'file' || ref.namespace === undefined || isInReadScope(scope, ref.namespace);
+  const isVisible = (line: Pick<CitedLine, 'ref'>) => isLineInScope(scope, line);
 
   const listed = record.reads.flatMap(({ result }) => (result.is === 'objects' ? result.objects : []));
   const replicas = countReplicas(

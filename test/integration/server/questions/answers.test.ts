@@ -27,7 +27,7 @@ const toText = ({ overview }: Awaited<ReturnType<typeof ask>>) =>
 describe('without a model', () => {
   test('a question gets the health and the changes of what it names', async () => {
     const server = await startDemoServer({ scenario: 'demo-healthy' });
-    await startOutage(server, 'variable');
+    await startOutage(server, 'config');
     await server.until('a plan', () => findPendingApproval(server));
 
     const slow = await ask(server, 'why is checkout slow?');
@@ -38,7 +38,8 @@ describe('without a model', () => {
     expect(changed.overview?.subjects).toEqual([{ kind: 'Namespace', name: 'shop' }]);
     const { namespace } = await server.incident();
     const broken = await ask(server, `What changed in ${namespace} today?`);
-    expect(toText(broken)).toMatch(/Health: .*Incident: .*Changes: .*DATABASE_URL/s);
+    expect(toText(broken)).toMatch(/Health: .*Incident: .*Changes: .*PAYMENT_MODE/s);
+    expect(broken.overview?.gaps).toEqual([]);
   });
 
   test('a follow-up keeps the topic until it names another, and a pod stands for its workload', async () => {
@@ -213,9 +214,7 @@ describe('a thread', () => {
     const { server } = await startServerWithLlm();
     const { thread } = await ask(server, 'Why does cart restart?');
     const count = () =>
-      server.database
-        .prepare('SELECT count(*) AS n FROM records WHERE pk LIKE ?1 OR sk = ?2')
-        .get(`%#${thread}`, thread)?.n;
+      server.database.all('SELECT sk FROM records WHERE pk LIKE ? OR sk = ?', `%#${thread}`, thread).length;
     const sweepAfter = async (days: number) => {
       server.age(days * 86_400);
       await sweep.run(server.ports, { tenant });

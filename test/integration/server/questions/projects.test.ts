@@ -5,7 +5,7 @@ import { createAws } from '../../../../src/adapters/aws-resources/accounts.ts';
 import type { EvidenceClient } from '../../../../src/core/platform/ports/evidence-sources.ts';
 import { readReport, toFakeAccount } from '../../../support/aws-reports.ts';
 import { region, startFakeAws } from '../../../support/fakes/fake-aws.ts';
-import { startGitHost, token } from '../../../support/fakes/git-host.ts';
+import { readToken, startGitHost } from '../../../support/fakes/git-host.ts';
 import { buildStatement, callAnswer, readAgentInput } from '../../../support/llm/agent-script.ts';
 import type { ScriptedCall } from '../../../support/llm/scripted-server.ts';
 import { canary, listShopProjects, loadShopCluster } from '../../../support/llm/shop-cluster.ts';
@@ -113,7 +113,7 @@ test("no tool reads another project, although each call works for that project's
   const { server, awsRequests, ask, fay, hal } = await setUp();
   const host = await startGitHost('salaries', { 'rates.txt': canary });
   onTestFinished(host.stop);
-  const reading = { token, projects: ['HR'] };
+  const reading = { token: readToken, projects: ['HR'] };
   await administer(server, 'POST', '/repositories/salaries', { provider: 'github', url: host.url, reading });
   await addDocument(server, { path: 'a.md', type: 'incident', project: 'HR', text: `The payday outage: ${canary}` });
   await addDocument(server, { path: 'b.md', type: 'runbook', project: 'HR', text: `The bonus procedure: ${canary}` });

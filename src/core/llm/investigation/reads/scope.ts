@@ -1,6 +1,7 @@
 import { isAwsResource, type Resource } from '../../../../contracts/common/resource.ts';
 import type { LlmSettings } from '../../../../contracts/config/llm.ts';
 import type { ClusterStateRecord } from '../../../../contracts/diagnosis/cluster-state.ts';
+import type { CitedLine } from '../../../../contracts/diagnosis/evidence.ts';
 import { getApiGroup, getShortKind, isCustomGroup } from '../../../../contracts/kubernetes/any-kind.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import {
@@ -32,6 +33,10 @@ export interface ReadScope {
 
 /** Whether the objects, logs and signals of a namespace may be read. */
 export const isInReadScope = ({ isPermitted }: ReadScope, name: string): boolean => isPermitted?.(name) ?? true;
+
+/** Whether a line of evidence, or a gap, may be shown. */
+export const isLineInScope = (scope: ReadScope, { ref }: Pick<CitedLine, 'ref'>): boolean =>
+  ref === undefined || ref.type === 'file' || ref.namespace === undefined || isInReadScope(scope, ref.namespace);
 
 /** Whether no other project owns the cluster-scoped objects. */
 export const ownsCluster = ({ isPermitted }: ReadScope): boolean => isPermitted?.(undefined) ?? true;
