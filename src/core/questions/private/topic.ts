@@ -159,7 +159,9 @@ async function searchCluster({ clusters }: TopicPorts, territory: Territory, sea
   const options = { omitManagedFields: true, limit: { bytes: maxListBytes, onCut }, onOmitted: () => undefined };
   const client = clusters.open(cluster, 'reader', { session });
   const list = (kind: Kind, namespace?: string): Promise<KubeObject[]> =>
-    client.then((opened) => (opened.listableKinds?.includes(kind) === false ? [] : opened.list(kind, namespace, options))).catch(toGap(search, `Cluster ${cluster}`));
+    client
+      .then((opened) => (opened.listableKinds?.includes(kind) === false ? [] : opened.list(kind, namespace, options)))
+      .catch(toGap(search, `Cluster ${cluster}`));
 
   const places = namedFirst?.slice(0, maxSearchedNamespaces) ?? [undefined];
   const lists = await Promise.all(places.flatMap((place) => searchedKinds.map((kind) => list(kind, place))));
@@ -169,7 +171,11 @@ async function searchCluster({ clusters }: TopicPorts, territory: Territory, sea
     ...workloads.map(({ metadata }) => metadata.namespace ?? ''),
     ...(await list('Namespace')).map(({ metadata }) => metadata.name),
   ];
-  return matchNames(words, workloads, [...new Set(existing)].filter((name) => name !== '' && words.has(name) && isOwn(name)));
+  return matchNames(
+    words,
+    workloads,
+    [...new Set(existing)].filter((name) => name !== '' && words.has(name) && isOwn(name)),
+  );
 }
 
 /** Selects the workloads that words name, and the named namespaces that have none of them. */

@@ -141,6 +141,7 @@ async function collectStoredItems(): Promise<Item[]> {
   });
   await server.until('the incident to recover', async () => findRecoveredIncident(server));
   await ask(server, 'Why did it restart?');
+  await administer(server, 'POST', '/questions', { text: 'Is cart healthy?' });
   // No rule explains an alert about a healthy workload, so the LLM investigates it.
   await submitAlert(server);
   await server.until('the LLM investigation', async () =>
