@@ -5,6 +5,7 @@ import { sendsResolveEvent } from '../../../../contracts/alerts/alert.ts';
 import type { AlertQuery, AlertQueryResult } from '../../../../contracts/alerts/query.ts';
 import { addSeconds, secondsBetween } from '../../../../contracts/common/time.ts';
 import type { AlertRecord } from '../../../../contracts/incidents/incident.ts';
+import { isReleaseAlert } from '../../../../contracts/releases/release.ts';
 import type { Indicator, Measurement } from '../../../../contracts/remediation/verification.ts';
 import { truncateText } from '../../../../text/text.ts';
 import { formatThreshold, formatValue } from '../../../../views/alerts/query.ts';
@@ -54,10 +55,17 @@ const State = z.object({
 /** Returns the ID of the indicator for an alert's query. */
 export const getQueryId = ({ fingerprint }: AlertRecord): string => `query ${fingerprint}`;
 
-/** Lists the alerts that a right fix resolves. That on a failed Job fires until the Job is deleted. */
+/**
+ * Lists the alerts that a right fix resolves. That on a failed Job fires until the Job is deleted, and that on a release
+ * only repeats later what the other readers measure.
+ */
 export const listResolvableAlerts = (round: FixRound): AlertRecord[] =>
   round.alerts.filter(
-    ({ alert }) => sendsResolveEvent(alert) && round.isOwn(alert.resource) && !isOutdated(round, alert.resource),
+    ({ alert }) =>
+      sendsResolveEvent(alert) &&
+      !isReleaseAlert(alert) &&
+      round.isOwn(alert.resource) &&
+      !isOutdated(round, alert.resource),
   );
 
 /** Returns the ID of the indicator that evaluates an alert's own rule, if there is one. */
