@@ -25,6 +25,9 @@ export const queryKeys = {
   backlog: ['backlog'],
   setting: (name: string) => ['setting', name],
   privateThreads: ['private-threads'],
+  // It extends the setting's key, so that saving refreshes it.
+  settingHistory: (name: string) => ['setting', name, 'history'],
+  notes: ['notes'],
   deadLetters: ['dead-letters'],
   link: (link: string) => ['link', link],
   knowledge: (...parts: unknown[]) => ['knowledge', ...parts],

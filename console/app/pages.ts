@@ -26,6 +26,7 @@ export interface PageLink {
 
 const incidents: PageLink = { href: '/incidents', name: 'Incidents', key: 'i', isPinned: true };
 const runbooks: PageLink = { href: '/runbooks', name: 'Runbooks', key: 'r', isPinned: true };
+const knowledge: PageLink = { href: '/knowledge', name: 'Knowledge', key: 'k' };
 const settings: PageLink = { href: '/settings', name: 'Settings' };
 
 const listSettings = (group: string, rows: [id: string, name: string, description: string, PageLink['access']?][]) =>
@@ -46,12 +47,13 @@ const pages: readonly PageLink[] = [
     access: 'tenant',
     features: ['services'],
   },
-  { href: '/knowledge', name: 'Knowledge', key: 'k' },
+  knowledge,
   { href: '/analytics', name: 'Analytics', access: 'tenant' },
   settings,
   { href: '/changes', name: 'Changes', parent: incidents },
   { href: '/silences', name: 'Silences', parent: incidents, access: 'tenant' },
   { href: '/temporary-changes', name: 'Temporary changes', parent: incidents },
+  { href: '/notes', name: 'Service notes', parent: knowledge },
   { href: '/executions', name: 'Executions', parent: runbooks, key: 'e' },
   ...listSettings('Approval', [
     ['approval-rules', 'Approval rules', 'What runs without approval, the operating mode, freezes and quorums.'],

@@ -24,6 +24,7 @@ const loaders: Record<string, () => Promise<ComponentType>> = {
   '/services/:manifest/runs/:run': () => import('../services/report-page.tsx').then((m) => m.ReportPage),
   '/knowledge/documents/:id': () => import('../knowledge/document-page.tsx').then((m) => m.DocumentPage),
   '/knowledge/:tab?': () => import('../knowledge/knowledge-page.tsx').then((m) => m.KnowledgePage),
+  '/notes': () => import('../notes/notes-page.tsx').then((m) => m.NotesPage),
   '/analytics/:tab?': () => import('../analytics/analytics-page.tsx').then((m) => m.AnalyticsPage),
   '/cli-login': () => import('../access/cli-login-page.tsx').then((m) => m.CliLoginPage),
   '/settings': () => import('../settings/settings-page.tsx').then((m) => m.SettingsPage),

@@ -14,6 +14,7 @@ import { Bands, Rules } from './rules.tsx';
 export const ApprovalRulesPage = (): ReactNode => (
   <SettingFormPage
     name="policy"
+    others={['autonomy', 'workflow']}
     title="Approval rules"
     description="What may run without approval. Guardrails and the kill switch always apply."
   >

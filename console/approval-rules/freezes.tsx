@@ -15,7 +15,8 @@ const effects = [
   { value: 'true', label: 'Only approved plans start', description: 'Nothing is auto-approved.' },
 ];
 
-function listFields(current: Freeze | undefined, edits: FormValues): Field[] {
+/** Lists the fields of a freeze. */
+export function listFreezeFields(current: Partial<Freeze> | undefined, edits: FormValues): Field[] {
   const weekly = weeklyField(current?.weekly);
   const isWeekly = Boolean((edits.weekly ?? weekly.initial)?.trim());
   const bound = {
@@ -40,7 +41,8 @@ function listFields(current: Freeze | undefined, edits: FormValues): Field[] {
   ];
 }
 
-const toFreeze = ({ name = '', timeZone = '', start, end, when, ...values }: FormValues): Freeze => ({
+/** Reads those fields. */
+export const toFreeze = ({ name = '', timeZone = '', start, end, when, ...values }: FormValues): Freeze => ({
   name,
   timeZone,
   start,
@@ -66,7 +68,7 @@ export const Freezes = (form: SettingForm<'policy'>): ReactNode => (
       Effect: ({ allowApproved }) => effects[allowApproved ? 1 : 0]?.label,
       When: ({ when }) => describeCondition(when),
     }}
-    listFields={listFields}
+    listFields={listFreezeFields}
     toItem={toFreeze}
     toChanges={(freezes) => ({ freezes })}
   />

@@ -1,3 +1,4 @@
+import { describeIncidentNotes } from '../../src/views/notes/notes.ts';
 import Button from '@cloudscape-design/components/button';
 import Link from '@cloudscape-design/components/link';
 import { Fragment, type ReactNode, useState } from 'react';
@@ -43,6 +44,7 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
   const header = plans[0]?.header ?? describeHeader(incident, overview);
   const { also, seen } = omitShown(overview, header);
   const withdrawn = findWithdrawnSteps(details);
+  const notes = describeIncidentNotes(details);
   const status = incidentLabels[getStatusName(incident)];
   // A warning about the search for documents is shown with its results.
   const warnings =
@@ -68,6 +70,11 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
       </div>
       <NowAndWhy header={header} hasPlan={plans.length > 0} />
       {plans.length === 0 && <Progress overview={overview} />}
+      {notes.length > 0 && (
+        <div className="mg-decision mg-indented">
+          <Entries entries={notes} />
+        </div>
+      )}
       {incident.review && <TriageReviewCard incident={incident} />}
       {listWaitingPlans(details).map((request) => (
         <WaitingPlanCard key={request.id} details={details} request={request} />

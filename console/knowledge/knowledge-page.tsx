@@ -1,3 +1,4 @@
+import { PageButton } from '../app/navigation.tsx';
 import Header from '@cloudscape-design/components/header';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import Tabs from '@cloudscape-design/components/tabs';
@@ -22,7 +23,7 @@ export function KnowledgePage(): ReactNode {
   const [, navigate] = useLocation();
   return (
     <SpaceBetween size="s">
-      <Header variant="h1" description="Your runbooks, tickets, chats and past incidents. Triage and plans cite them.">
+      <Header variant="h1" description="Your runbooks, tickets, chats and past incidents. Triage and plans cite them." actions={<PageButton href="/notes" />}>
         Knowledge
       </Header>
       <MisreadFilesAlert />

@@ -1,3 +1,4 @@
+import { SettingHistory } from './setting-history.tsx';
 import Header from '@cloudscape-design/components/header';
 import Select from '@cloudscape-design/components/select';
 import SpaceBetween from '@cloudscape-design/components/space-between';
@@ -42,10 +43,10 @@ export function AdvancedPage(): ReactNode {
 function SettingSection({ name }: { name: SettingName }): ReactNode {
   const setting = useSetting(name);
   return (
-    <Section title={name} description={settingDescriptions[name]}>
+    <div className="mg-stack"><Section title={name} description={settingDescriptions[name]}>
       <QueryContent query={setting} label={`The ${name} document`} lines={14}>
         {(body) => <SettingEditor name={name} setting={body} />}
       </QueryContent>
-    </Section>
+    </Section><SettingHistory names={[name]} /></div>
   );
 }

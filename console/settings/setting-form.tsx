@@ -1,3 +1,4 @@
+import { SettingHistory } from './setting-history.tsx';
 import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
 import Header from '@cloudscape-design/components/header';
@@ -18,7 +19,7 @@ import { PolicyReplay, useIsReplaying } from './policy-replay.tsx';
 import { InvalidSettingAlert, requireValidDocument, useSettingVersions } from './save-setting.tsx';
 
 /** A change to a part of a setting. */
-interface Edit {
+export interface Edit {
   note?: ReactNode;
   fields?: readonly Field[] | ((edits: FormValues) => readonly Field[]);
   /** Returns the top-level properties to replace. All others are kept, and the server validates the result. */
@@ -41,6 +42,8 @@ interface PageProps<N extends SettingName> {
   name: N;
   title: string;
   description: string;
+  /** The further settings that the page edits. */
+  others?: readonly SettingName[];
   children(form: SettingForm<N>): ReactNode;
 }
 
@@ -49,6 +52,7 @@ export function SettingFormPage<N extends SettingName>({
   name,
   title,
   description,
+  others = [],
   children,
 }: PageProps<N>): ReactNode {
   const canEdit = isOwner(useCurrentUser());
@@ -58,6 +62,7 @@ export function SettingFormPage<N extends SettingName>({
         {title}
       </Header>
       <SettingContent name={name}>{children}</SettingContent>
+      <SettingHistory names={[name, ...others]} />
       <Box color="text-body-secondary">
         {!canEdit && 'Only owners can edit settings. '}
         <RouterLink href={`/settings/advanced/${name}`} variant="primary">
@@ -93,7 +98,8 @@ interface DialogProps<N extends SettingName> {
   onClose(): void;
 }
 
-function SettingDialog<N extends SettingName>({ name, title, prepare, onClose }: DialogProps<N>): ReactNode {
+/** The dialog of an edit. It reads the latest version, and shows the effect on past incidents. */
+export function SettingDialog<N extends SettingName>({ name, title, prepare, onClose }: DialogProps<N>): ReactNode {
   const versions = useSettingVersions(name);
   async function load(): Promise<DialogForm | undefined> {
     const setting = await versions.load();

@@ -1,4 +1,5 @@
 // Converts between the rows of the condition form and CEL.
+import { quoteCelString as quote } from '../../src/views/notes/notes.ts';
 import { Severity } from '../../src/contracts/alerts/alert.ts';
 import { Risk } from '../../src/contracts/remediation/plan.ts';
 import { recommendedActions } from '../../src/views/diagnosis/recommended-actions.ts';
@@ -15,7 +16,6 @@ type Operators = Record<string, (path: string, value: string) => string>;
 /** Stands for a missing value. It is not valid CEL, so an unfinished row cannot widen a rule. */
 export const missingValue = '…';
 
-const quote = (text: string) => (/^[\w .:/@-]*$/.test(text) ? `'${text}'` : JSON.stringify(text));
 const splitValues = (value: string) => value.split(',').flatMap((item) => item.trim() || []);
 const toList = (value: string) => `[${splitValues(value).map(quote).join(', ')}]`;
 const toNumber = (value: string, max: number) =>

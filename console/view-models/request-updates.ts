@@ -1,3 +1,4 @@
+import { hasUnseenCaution, toNoteStamp } from '../../src/contracts/notes/note.ts';
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { countComments } from '../../src/contracts/incidents/comments.ts';
@@ -19,7 +20,7 @@ export function findOpenRequest({ approvalRequests }: IncidentDetails, reviewed:
   return found && `${found.incident}.${found.id}`;
 }
 
-/** Says what a user must see before their answer to a request can be recorded. Comments and the start matter only to an approval. */
+/** Says what a user must see before their answer to a request can be recorded. Comments, notes and the start matter only to an approval. */
 export function findRequestUpdate(
   details: IncidentDetails,
   reviewed: ApprovalDetails,
@@ -50,6 +51,8 @@ export function findRequestUpdate(
       text: 'Check when it starts.',
       ...offer('Show when it starts'),
     };
+  if (hasUnseenCaution(current.notes, (reviewed.notes ?? []).map(toNoteStamp)))
+    return { header: 'A teammate has written a note', text: 'Read it before you approve.', ...offer('Show the note') };
   if (countComments({ ...current, comments: details.incident.comments }) <= countComments(reviewed)) return undefined;
   return {
     header: 'A teammate has commented, asked or answered',

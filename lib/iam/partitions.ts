@@ -31,6 +31,8 @@ const partitions = {
   projects: keys.projects,
   reports: keys.report,
   settings: (tenant, id) => keys.setting(tenant, id, 1),
+  /** A note decides whether a plan needs approval. */
+  notes: (tenant, id) => keys.note(tenant, id, id),
   /** Strategies with their track records and versions, and the totals of episodes. */
   learning: keys.strategy,
   /** The grants and revocations of users. */

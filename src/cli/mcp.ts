@@ -17,7 +17,7 @@ import { ProjectId } from '../contracts/tenancy/project.ts';
 import { toChangeReport } from '../views/changes/list.ts';
 import { getStatusName } from '../views/incidents/lifecycle.ts';
 import { formatIncidentTitle } from '../views/incidents/overview.ts';
-import { summarizeSafety } from '../views/remediation/safety.ts';
+import { rateDecision } from '../views/remediation/safety.ts';
 import type { ApiClient } from './client/api-client.ts';
 import { waitForSubmission } from './client/submissions.ts';
 
@@ -181,7 +181,7 @@ function summarizeIncident(incident: Incident) {
 function summarizeApproval(request: ApprovalList['items'][number]) {
   const { name, kind, incident, status, expiresAt, cluster, plan, blocker } = request;
   const { title, target, action } = plan;
-  const rating = summarizeSafety(plan).level;
+  const rating = rateDecision(request);
   const steps = request.steps.map(({ title, runBy, reason }) => ({ title, runBy, reason }));
   return {
     approvalRequest: name,

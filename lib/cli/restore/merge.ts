@@ -27,7 +27,7 @@ const listTypes = (...names: (keyof typeof schemas)[]) => new Set(names.map((nam
 /** What owners configure. It returns to its state in the backup. Tenants and webhooks grant access, so they do not. */
 const configurationTypes = listTypes(
   ...(['projects', 'setting', 'runbook', 'runbookVersion', 'activeRunbook', 'manifest', 'silence'] as const),
-  ...(['namedConnection', 'evidenceSource', 'channel', 'credential', 'repository'] as const),
+  ...(['namedConnection', 'evidenceSource', 'channel', 'credential', 'repository', 'note'] as const),
   ...(['document', 'chunkText', 'contentHash'] as const),
 );
 /** Records that end by being deleted, or that the restore derives from the users. They never come from a backup. */

@@ -1,8 +1,7 @@
 import { setTimeout } from 'node:timers/promises';
 import pLimit from 'p-limit';
-import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
+import { type ApprovalDetails, hasTeamRemarks } from '../../contracts/api/approvals.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
-import { countComments } from '../../contracts/incidents/comments.ts';
 import { listDependencies, type ServiceManifest } from '../../contracts/probes/manifest.ts';
 import type { ServiceFix } from '../../contracts/probes/report.ts';
 import type { ApprovedAction, ApprovedManifest } from '../../contracts/probes/review.ts';
@@ -115,13 +114,13 @@ async function decide({ session, hash }: ApplyRun, request: ApprovalDetails): Pr
   if (request.status === 'info_needed') return `An approver has asked: ${request.question}`;
   if (request.blocker !== undefined) return request.blocker;
   if (request.approvals.length > 0) return needsOthers;
-  // The review showed a container fix in full, but only the name of a runbook, and no comments.
-  const hasComments = countComments(request) > 0;
+  // The review showed a container fix in full, but only the name of a runbook, and no comments or notes.
+  const hasComments = hasTeamRemarks(request);
   const isReviewed = request.kind === 'plan_approval' && request.plan.runbook === undefined && !hasComments;
   const verdict = isReviewed ? 'approved' : await useTerminal(ask, request, session);
   if (verdict === undefined) {
     const reason = hasComments
-      ? 'The plan has comments and needs your approval.'
+      ? 'The plan has comments or notes and needs your approval.'
       : "The runbook's steps need your approval.";
     return `${request.confirmation?.message ?? reason} To answer, run this command again in a terminal.`;
   }
@@ -137,11 +136,11 @@ async function decide({ session, hash }: ApplyRun, request: ApprovalDetails): Pr
   return body.status === 'pending' ? needsOthers : undefined;
 }
 
-/** Shows the plan, also if `--yes` approves it or nobody can answer. `--yes` skips no checkpoint or comment. */
+/** Shows the plan, also if `--yes` approves it or nobody can answer. `--yes` skips no checkpoint, comment or note. */
 async function ask(request: ApprovalDetails, { yes }: Session): Promise<'approved' | 'rejected' | undefined> {
   const { confirmation } = request;
   printStderr(`\n${formatPlan(request)}`);
-  if (yes && request.kind === 'plan_approval' && countComments(request) === 0) return 'approved';
+  if (yes && request.kind === 'plan_approval' && !hasTeamRemarks(request)) return 'approved';
   if (!process.stdin.isTTY) return undefined;
   printStderr(sanitizeLine(`No means: ${confirmation?.rejected.label ?? 'Reject'}. To decide later, press Ctrl+D.`));
   const answer = await askYesOrNo([sanitizeLine(`${confirmation?.approved.label ?? 'Run these steps'}?`)]);

@@ -16,7 +16,7 @@ import { formatAge } from '../../views/common/time.ts';
 import { formatPlanLocation } from '../../views/decision/change.ts';
 import { getUserTask, userStepHeadings } from '../../views/decision/request.ts';
 import { shortenIncidentId } from '../../views/incidents/overview.ts';
-import { summarizeSafety } from '../../views/remediation/safety.ts';
+import { rateDecision } from '../../views/remediation/safety.ts';
 import { formatSchedule } from '../../views/remediation/timing.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { fetchMatches, findApprovalRequest, isRequestNamed, type ListOptions } from '../client/lookup.ts';
@@ -77,7 +77,7 @@ export const approvalsCommand = defineCommand({
           ['CODE', 'RATING', 'SEVERITY', 'WHERE', 'AGE', 'EXPIRES', 'INCIDENT', 'PLAN'],
           page.items.map((request) => [
             request.code,
-            formatRating(summarizeSafety(request.plan).level),
+            formatRating(rateDecision(request)),
             request.severity ?? '-',
             [formatPlanLocation(request), request.plan.target.namespace].filter(Boolean).join('/') || '-',
             formatAge(request.openedAt, now),

@@ -1,13 +1,9 @@
+import { parseValue, saveSetting } from '../client/save-setting.ts';
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { SettingName } from '../../contracts/config/settings.ts';
-import { Policy } from '../../contracts/remediation/policy.ts';
-import { sanitizeLine } from '../../text/text.ts';
-import { askToConfirm } from '../confirm.ts';
 import { defineCommand } from '../define-command.ts';
 import { readSettingText } from '../options.ts';
-import { printStderr } from '../output/terminal.ts';
-import type { Session } from '../session.ts';
 
 /** The `config` commands. */
 export const configCommand = defineCommand({
@@ -39,41 +35,11 @@ export const configCommand = defineCommand({
           values.length === 1 && !assignment.test(first)
             ? readSettingText(name, first, version)
             : JSON.stringify(values.reduce<unknown>(assign, document));
-        // Nothing can be compared with an invalid policy, and its repair must not be held up.
-        const isComparable = name === 'policy' && !('problem' in setting);
-        const newWarnings = isComparable ? await listNewWarnings(session, text) : [];
-        if (newWarnings.length > 0) await confirmWarnings(session, newWarnings);
-        const saved = await client.call('put-setting', {
-          params: { name },
-          query: { allowUnknownNames: session.yes || newWarnings.length > 0 ? 'true' : undefined },
-          body: new Blob([text]),
-          ifMatch: `"${version}"`,
-        });
-        for (const warning of saved.warnings ?? []) if (!newWarnings.includes(warning)) printWarning(warning);
-        return saved;
+        return saveSetting(session, setting, text);
       },
     }),
   ],
 });
-
-const printWarning = (warning: string) => printStderr(`Warning: ${sanitizeLine(warning)}`);
-
-/** Lists the likely mistakes that a draft has and the saved policy does not. Saving reports why a draft is invalid. */
-async function listNewWarnings({ client }: Session, text: string): Promise<string[]> {
-  const policy = Policy.safeParse(parseValue(text)).data;
-  if (policy === undefined) return [];
-  const draft = await client.call('replay-policy', { body: { policy, limit: 1 } });
-  if (draft.warnings.length === 0) return [];
-  const saved = await client.call('replay-policy', { body: { limit: 1 } });
-  return draft.warnings.filter((warning) => !saved.warnings.includes(warning));
-}
-
-async function confirmWarnings(session: Session, warnings: readonly string[]): Promise<void> {
-  for (const warning of warnings) printWarning(warning);
-  const hint = 'Nothing was changed. Correct the policy, or repeat the command with --yes.';
-  if (!(await askToConfirm(session, 'Save the policy anyway?', hint)))
-    throw new MendgateError('Unprocessable', 'the policy was not saved', hint);
-}
 
 const assignment = /^([\w-]+(?:\.[\w-]+)*)=(.*)$/s;
 
@@ -83,14 +49,6 @@ function assign(document: unknown, text: string): unknown {
   if (path === undefined)
     throw new MendgateError('InvalidInput', `${text} is not FIELD=VALUE`, 'Pass such pairs, or only one file.');
   return setField(document, path.split('.'), parseValue(value));
-}
-
-function parseValue(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return text;
-  }
 }
 
 function setField(parent: unknown, [key, ...rest]: readonly string[], value: unknown): unknown {

@@ -147,6 +147,11 @@ export const commandsByTask: Readonly<Record<string, readonly CommandEntry[]>> =
       'Load and search pages, tickets, chats and logs',
       async () => (await import('./knowledge.ts')).knowledgeCommand,
     ),
+    command(
+      'notes',
+      'Say what to know before a service is changed, or freeze it',
+      async () => (await import('./notes.ts')).notesCommand,
+    ),
   ],
   Connect: [
     command(
@@ -256,6 +261,16 @@ export const commandsByTask: Readonly<Record<string, readonly CommandEntry[]>> =
         'policy',
         'Try out approval rules, and grant autonomy',
         async () => (await import('./policy.ts')).policyCommand,
+      ),
+      command(
+        'history',
+        'List who changed what in a setting, or print one of its versions',
+        async () => (await import('./setting-history.ts')).historyCommand,
+      ),
+      command(
+        'restore',
+        'Save an earlier version of a setting as a new one',
+        async () => (await import('./setting-history.ts')).restoreCommand,
       ),
     ),
     command('audit', 'Show and verify audit logs', async () => (await import('./audit.ts')).auditCommand),

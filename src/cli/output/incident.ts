@@ -1,3 +1,4 @@
+import { describeIncidentNotes } from '../../views/notes/notes.ts';
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import { getRollbackId } from '../../contracts/remediation/verification.ts';
@@ -33,7 +34,7 @@ import {
   toCommandBlocks,
 } from './header.ts';
 import { listMeasurementBlocks } from './measurements.ts';
-import { listFixBlocks, listOperationBlocks } from './plan.ts';
+import { listFixBlocks, listOperationBlocks, toEntryBlocks } from './plan.ts';
 import { formatReasoning } from './reasoning.ts';
 import {
   type Block,
@@ -62,6 +63,7 @@ export function formatIncident(details: IncidentDetails, commandPrefix: string):
   const blocks = [
     ...listIncidentHeaderBlocks(details, current, options),
     ...toBlocks('Warning', warnings, options),
+    ...describeIncidentNotes(details).flatMap((entry) => toEntryBlocks(entry, options)),
     ...(current?.isPending
       ? listPendingBlocks(details, current, commandPrefix, options)
       : listOutcomeBlocks(details, current, commandPrefix, options)),

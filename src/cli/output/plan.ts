@@ -93,7 +93,7 @@ function listBackgroundBlocks(context: PlanContext, details: readonly Entry[], o
 }
 
 /** The label of a teammate's remark is a name, so it never stands in the column of labels, where it could imitate one. */
-function toEntryBlocks(entry: Entry, options: FormatOptions): Block[] {
+export function toEntryBlocks(entry: Entry, options: FormatOptions): Block[] {
   if (entry.remark !== undefined) {
     const label = localize(formatLabel(entry), options.at);
     return toBlocks('Team', formatEntry({ label, lines: entry.lines }), verbatim(options));

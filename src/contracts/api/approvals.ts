@@ -1,3 +1,4 @@
+import { hasCaution, maxNotes } from '../notes/note.ts';
 import * as z from 'zod';
 import { Severity } from '../alerts/alert.ts';
 import { Problem } from '../common/errors.ts';
@@ -57,6 +58,8 @@ export const DecisionRequest = z
     confirm: z.boolean().optional(),
     /** The `comments.count` plus `questionsAndAnswers` of the request as it was reviewed. An approval is refused if there are more. */
     seenComments: z.int().min(0).optional(),
+    /** The `notes` of the request as it was reviewed, each as `ID.VERSION.AT`. If set, an approval is refused if another one asks for caution. */
+    seenNotes: z.array(z.string().max(100)).max(maxNotes).optional(),
     expectedStart: ExpectedStart.optional(),
     /** When an approved plan starts. Its preconditions are checked then. */
     runAt: Timestamp.optional(),
@@ -242,9 +245,13 @@ nameSchema({ ApprovalDetails }, 'An approval request with its plan, dry run resu
 export const isCompletePlan = ({ kind, plan }: ApprovalDetails): boolean =>
   kind === 'plan_approval' && plan.inputs === undefined && plan.toConfirm === undefined;
 
-/** Whether a request can be decided in bulk. A comment or a question needs an approver's attention. */
+/** Whether teammates have said something that an approver of a request must read. */
+export const hasTeamRemarks = (request: ApprovalDetails): boolean =>
+  countComments(request) > 0 || hasCaution(request.notes);
+
+/** Whether a request can be decided in bulk. */
 export const isDecidableInBulk = (request: ApprovalDetails): boolean =>
-  isCompletePlan(request) && countComments(request) === 0;
+  isCompletePlan(request) && !hasTeamRemarks(request);
 
 /** Lists what each approver of a request must confirm separately. */
 export const listUnconfirmed = ({ kind, plan }: Pick<ApprovalDetails, 'kind' | 'plan'>): string[] =>

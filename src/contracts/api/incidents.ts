@@ -1,3 +1,4 @@
+import { Note } from '../notes/note.ts';
 import * as z from 'zod';
 import { Alert } from '../alerts/alert.ts';
 import { ChangeReport } from '../changes/report.ts';
@@ -60,6 +61,8 @@ export const ApprovalRequestView = ApprovalRequest.omit({ encryptedToken: true }
   blocker: z.string().optional(),
   /** Set while the request is open, if the plan would not start at once after its approval. */
   hold: Hold.optional(),
+  /** The team's notes on what the plan changes and the incident is about. Set while the request is open, if there are any. */
+  notes: z.array(Note).optional(),
   /** What became of the incident's other plans, oldest first, apart from rejections. Set while a plan waits for approval, if there are any. */
   earlierAttempts: z.array(z.string()).optional(),
   /** The answers that would be refused now if the signed-in user gave them, each with why, and what to do. */

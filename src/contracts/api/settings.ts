@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import { SettingName, type SettingValue, settingSchemas } from '../config/settings.ts';
 import { KillSwitch, SettingVersion } from '../store/items.ts';
+import { pageSchema } from './common.ts';
 import { ReplayPage, ReplayRequest, Simulation, SimulationRequest } from './policy.ts';
 import { defineRoutes } from './routes/route.ts';
 
@@ -52,11 +53,41 @@ const UpdateSettingResponse = SettingVersion.pick({ version: true, sha256: true 
 });
 nameSchema({ UpdateSettingResponse }, 'The version created by an update.');
 
-/** Turns the kill switch on or off. */
+const SettingHistoryEntry = SettingVersion.pick({ by: true, at: true, isDeployed: true, restoredFrom: true })
+  .partial()
+  .extend({
+    /** 0 is the default, which has no author and no time. */
+    version: z.int().min(0),
+    /** The first differences from the version before, as `path: old -> new`, with secrets masked. */
+    changes: z.array(z.string()),
+  });
+export type SettingHistoryEntry = z.infer<typeof SettingHistoryEntry>;
+const SettingHistory = pageSchema(SettingHistoryEntry);
+nameSchema({ SettingHistory }, 'The versions of a setting, newest first.');
+
+const SettingHistoryQuery = z.strictObject({
+  limit: z.coerce.number().int().min(1).max(50).default(20),
+  cursor: z
+    .string()
+    .regex(/^\d{1,10}$/, 'must be the cursor of the previous page')
+    .optional(),
+});
+
+const EarlierSetting = z.strictObject({
+  name: SettingName,
+  version: z.int().min(0),
+  document: SettingVersion.shape.document,
+});
+nameSchema({ EarlierSetting }, 'One version of a setting. It need not be valid for this release.');
+
+const RestoreSettingRequest = z.strictObject({ restore: z.int().min(0).max(9_999_999_999) });
+nameSchema({ RestoreSettingRequest }, 'The version to save again. 0 is the default.');
+
 /** Where a change is kept until the database can be written. Only `reserve` survives a restart. */
 export const PendingPlace = z.enum(['reserve', 'memory']);
 export type PendingPlace = z.infer<typeof PendingPlace>;
 
+/** Turns the kill switch on or off. */
 const KillSwitchRequest = z.strictObject({ stopped: z.boolean() });
 nameSchema({ KillSwitchRequest }, 'The desired state of the kill switch.');
 
@@ -67,7 +98,7 @@ const KillSwitchState = KillSwitch.omit({ stops: true }).partial({ by: true, at:
 });
 nameSchema({ KillSwitchState }, 'The state of the kill switch and its last change.');
 
-/** Routes for reading and replacing settings, and for trying out a policy. */
+/** Routes for reading, replacing and restoring settings, and for trying out a policy. */
 export const settingRoutes = defineRoutes('settings', ['clock', 'store', 'settings', 'inventory'], {
   'simulate-policy': {
     endpoint: 'POST /api/v1/settings/policy/simulations',
@@ -105,6 +136,37 @@ export const settingRoutes = defineRoutes('settings', ['clock', 'store', 'settin
     body: SettingDocument,
     handlerParsesBody: true,
     maxBodyBytes: 256 * 1024,
+    ifMatch: 'required',
+    etag: true,
+    response: UpdateSettingResponse,
+    errors: ['NotFound', 'Unprocessable'],
+  },
+  // It shows what the tenant's audit log does, and has the same readers.
+  'list-setting-versions': {
+    endpoint: 'GET /api/v1/settings/:name/versions',
+    summary: 'List the versions of a setting, with who changed what',
+    access: { role: 'viewer', scope: 'read' },
+    query: SettingHistoryQuery,
+    response: SettingHistory,
+    errors: ['NotFound'],
+  },
+  // An earlier version can have what an owner has since removed, so only a signed-in owner can read or restore one.
+  'get-setting-version': {
+    endpoint: 'GET /api/v1/settings/:name/versions/:version',
+    summary: 'Get one version of a setting',
+    access: { role: 'owner' },
+    etag: true,
+    response: EarlierSetting,
+    errors: ['NotFound'],
+  },
+  'restore-setting': {
+    endpoint: 'POST /api/v1/settings/:name/versions',
+    summary: 'Save an earlier version of a setting as a new one',
+    description: 'It passes the checks of any other update. `If-Match` is the ETag of the current version.',
+    access: { role: 'owner' },
+    query: UpdateSettingQuery,
+    body: RestoreSettingRequest,
+    idempotency: 'response',
     ifMatch: 'required',
     etag: true,
     response: UpdateSettingResponse,

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { Resource } from '../common/resource.ts';
-import { findResourceType } from './resource-types/registry.ts';
+import { awsResourceTypes, findResourceType } from './resource-types/registry.ts';
 import { awsKinds } from './state.ts';
 
 export { AwsState, type AwsStateOf, awsKinds } from './state.ts';
@@ -26,6 +26,17 @@ export const withIamRegions = (regions: readonly string[]): string[] => [
 /** A resource within one account and Region. It is named like a `Resource`. */
 export const AwsRef = z.object({ kind: AwsKind, namespace: z.string().optional(), name: z.string() });
 export type AwsRef = z.infer<typeof AwsRef>;
+
+/** Returns the resource that an ARN names, if its type is supported. */
+export function parseResourceArn(text: string): (AwsRef & { region: string; account: string }) | undefined {
+  const [, service, region = '', account = '', resource] =
+    /^arn:aws[a-z-]{0,10}:([a-z\d-]+):([a-z\d-]+):(\d{12}):([\w./:-]+)$/.exec(text) ?? [];
+  for (const { kind, arn } of awsResourceTypes) {
+    const { name, parent } = arn?.exec(`${service}:${resource}`)?.groups ?? {};
+    if (name) return { kind, name, ...(parent && { namespace: parent }), region, account };
+  }
+  return undefined;
+}
 
 /** The kind of an alarm that is its own subject, because its metrics do not name one resource. They are followed later. */
 export const alarmKind = 'AWS::CloudWatch::Alarm';

@@ -99,6 +99,7 @@ export const SlackAccount = z.strictObject({
           planHash: z.string(),
           verdict: SlackVerdict,
           seenComments: z.int().optional(),
+          seenNotes: z.array(z.string()).optional(),
           expectedStart: ExpectedStart.optional(),
         })
         .optional(),

@@ -98,6 +98,8 @@ export const EventName = z.enum([
   'silence_created',
   'silence_expired',
   'setting_changed',
+  'note_saved',
+  'note_deleted',
   'runbook_saved',
   'runbook_activated',
   'runbook_deactivated',

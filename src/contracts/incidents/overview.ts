@@ -1,3 +1,4 @@
+import { Note } from '../notes/note.ts';
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
@@ -70,6 +71,8 @@ export const IncidentOverview = z.strictObject({
   ruledOut: z.array(z.string()),
   /** Evidence that could not be read. */
   notChecked: z.array(z.string()),
+  /** The team's notes on what the incident is about and its plans change, if there are any. */
+  notes: z.array(Note).optional(),
   /** The knowledge page that is about this alert. */
   page: Citation.shape.document.optional(),
   /** The name of the runbook that was drafted or found for an incident without a fix. */

@@ -25,6 +25,7 @@ export const PlainGrounds = z.enum([
   'split',
   'failedFix',
   'releaseOnly',
+  'note',
   'noMatch',
   'everyPlan',
   'dryRunFailed',

@@ -343,6 +343,10 @@ export const SettingVersion = z.strictObject({
   deployedSha256: z.string().optional(),
   /** Set if the version is a copy of the deployment's document, and no user has saved it. */
   isDeployed: z.literal(true).optional(),
+  /** The earlier version that this one is a copy of. 0 is the default. */
+  restoredFrom: z.int().min(0).optional(),
+  /** Set on version 1: how it differs from the default, which is not stored and can change. */
+  changes: z.array(z.string()).optional(),
   by: z.string(),
   at: Instant,
 });

@@ -24,7 +24,7 @@ import { loadItem, requireItem } from '../platform/store/read.ts';
 import { anyRequest, checkUnchanged, createItem, schemas, updateItem } from '../platform/store/schemas.ts';
 import { requireApprover } from './approvers.ts';
 import { assertStartsAsExpected, checkDecision } from './checks.ts';
-import { assertCommentsSeen, cleanRemark } from './comments.ts';
+import { assertRemarksSeen, cleanRemark } from './comments.ts';
 import { assertReplaceable, selectAlternative } from './decisions.ts';
 import { checkEdit } from './edits.ts';
 import { linkSecretName, parseApprovalLink, validateApprovalLink } from './link.ts';
@@ -109,7 +109,7 @@ export async function submitDecision(
       id,
       now,
     });
-    await assertCommentsSeen(store, approvalRequest.value, request);
+    await assertRemarksSeen(store, review);
     await assertCanStart({ store, settings }, proposal, request);
     await assertStartsAsExpected(ports, review, tally.request.schedule, now);
     const authorization = await signDecision(ports, {
@@ -224,7 +224,8 @@ export async function submitBatchDecision(
         throw new MendgateError('Conflict', 'a question about this plan has no answer yet', 'Decide on it separately.');
       if (confirmation !== undefined)
         throw new MendgateError('Conflict', 'this request is a question about a running plan', 'Answer it separately.');
-      const decision = { verdict, ...reviewed, ...(reason !== undefined && { reason }) };
+      // A plan with a note that asks for caution is approved by itself.
+      const decision = { verdict, ...reviewed, seenNotes: [], ...(reason !== undefined && { reason }) };
       decided.push(await submitDecision(ports, { user, name, request: decision, key: undefined }));
     } catch (thrown) {
       const error = toMendgateError(thrown);

@@ -1,3 +1,5 @@
+import { getAlertResource } from '../diagnosis/symptoms.ts';
+import { listIncidentNotes } from '../notes/lookup.ts';
 import type { ApprovalRequestView, IncidentDetails, IncidentRecords } from '../../contracts/api/incidents.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
@@ -60,7 +62,7 @@ export async function loadIncidentDetails(
   present?: Present,
 ): Promise<IncidentDetails> {
   const facts = await loadFacts(store, incident, true, present);
-  const { delays: _delays, related: _related, isKillSwitchOn: _isStopped, canQuote: _canQuote, ...records } = facts;
+  const { delays: _delays, related: _related, isKillSwitchOn: _isStopped, canQuote: _canQuote, notes: _notes, ...records } = facts;
   // Repeated alerts are stored only as a count on their fingerprint.
   const repeats = await Promise.all(
     [...new Set(records.alerts.map(({ fingerprint }) => fingerprint))].map(async (hash) => {
@@ -108,7 +110,10 @@ export async function loadFacts(
   // Any other incident would have been merged.
   const related = source === 'manual' && !hasEnded(status) ? await listRelatedIncidents(store, incident) : [];
   const verifications = await loadVerifications(store, records);
-  return { ...records, verifications, related, isKillSwitchOn: isStopped, canQuote };
+  const plans = records.proposals.map(({ plan }) => plan);
+  const alerting = records.alerts.flatMap(({ alert }) => getAlertResource(alert) ?? []);
+  const notes = await listIncidentNotes(store, incident, plans, alerting);
+  return { ...records, verifications, related, isKillSwitchOn: isStopped, canQuote, ...(notes.length > 0 && { notes }) };
 }
 
 async function loadRecords(

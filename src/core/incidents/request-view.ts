@@ -1,5 +1,6 @@
-// A request as it stands now. Whatever depends on the settings, the users or the kill switch is computed at each read.
+// A request as it stands now. Whatever depends on the settings, the users, the notes or the kill switch is computed at each read.
 
+import { listIncidentNotes } from '../notes/lookup.ts';
 import { type DecisionChoice, toDecisionFields } from '../../contracts/api/approvals.ts';
 import type { ApprovalRequestView } from '../../contracts/api/incidents.ts';
 import type { Principal } from '../../contracts/auth/principal.ts';
@@ -44,15 +45,17 @@ export async function toRequestView(
   subject: Subject,
   audience: Audience = {},
 ): Promise<ApprovalRequestView> {
-  const { request, proposal } = subject;
+  const { request, proposal, incident } = subject;
   if (!isOpen(request)) return toRequestFields(request);
+  const notes = await listIncidentNotes(ports.store, incident, [proposal.plan]);
+  const present = notes.length > 0 && { notes };
   // A decision is signed for this hash, so it must be that of the plan which is shown with it.
   const current = { ...request, planHash: computePlanHash(proposal.plan, proposal.cluster) };
   try {
-    return await assessRequest(ports, { ...subject, request: current }, audience);
+    return { ...(await assessRequest(ports, { ...subject, request: current }, audience)), ...present };
   } catch (error) {
     if (!(error instanceof MendgateError) || error.code !== 'Unprocessable') throw error;
-    return { ...toRequestFields(current), refusals: { approved: describeRefusal(error) } };
+    return { ...toRequestFields(current), ...present, refusals: { approved: describeRefusal(error) } };
   }
 }
 

@@ -1,3 +1,4 @@
+import { changesNotedResource } from '../notes/lookup.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { type Episode, hasEndedSymptom } from '../../contracts/learning/episode.ts';
 import type { Strategy } from '../../contracts/learning/strategy.ts';
@@ -18,7 +19,7 @@ import { isSuspended } from './suspensions.ts';
 /** A fix that keeps being needed hides a problem, or is fighting whoever undoes it. */
 const maxRunsPerDay = 3;
 
-/** Decides again on a plan that has had its first decision, with the current settings and track record. */
+/** Decides again on a plan that has had its first decision, with the current settings, notes and track record. */
 export async function decideAgain(
   { store, settings }: Pick<Ports, 'store' | 'settings'>,
   proposal: Proposal,
@@ -26,7 +27,8 @@ export async function decideAgain(
 ): Promise<Decision> {
   const { tenant, incident } = proposal;
   const record = await loadTrackRecord(store, proposal, await loadEpisodes(store, tenant, incident), input.now);
-  return decide(await loadRules(settings, tenant), { ...input, record });
+  const hasNote = await changesNotedResource(store, proposal);
+  return decide(await loadRules(settings, tenant), { ...input, record, hasNote });
 }
 
 /** Loads the record of a plan's strategy. `episodes` are the incident's earlier attempts. */

@@ -98,6 +98,7 @@ function overrideSettings(settings: Settings, tier: LlmTier, model: string): Set
     }),
   };
   return {
+    ...settings,
     async read(tenant, name) {
       const setting = await settings.read(tenant, name);
       return { ...setting, value: overrides[name]?.(setting.value) ?? setting.value };

@@ -173,7 +173,7 @@ export async function loadContext(ports: LlmPorts, request: LlmTaskRequest): Pro
   if (!enabled)
     return fail('disabled', `the LLM task ${task} is disabled`, `Set tasks.${task}.enabled in the llm setting.`);
   const template = (request.prompts ?? [task])
-    .map((name) => insertDefaultPrompt(prompts.value[name], prompts.overridden?.[name]))
+    .map((name) => insertDefaultPrompt(prompts.value[name], ports.settings.getDefault('prompts')[name]))
     .join('\n\n');
   // Redacting the rendered text would damage lines such as `missing-secret: <title>`.
   const system = renderSystemPrompt(redactText(template), redactJson({ ...request.variables, guardrails }));

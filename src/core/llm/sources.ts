@@ -1,3 +1,4 @@
+import { formatNote } from './investigation/team.ts';
 import * as z from 'zod';
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
@@ -70,6 +71,9 @@ export function listSources(
         ...(gap.observations ?? []).slice(0, maxEvidenceLines),
       ]),
     ...describeRemediations(details, sendLogs),
+    ...(details.overview.notes ?? [])
+      .slice(0, maxRecords)
+      .map((note) => ({ from: "the team's note on a service", message: formatNote(note) })),
     ...(details.incident.comments?.latest ?? [])
       .slice(-maxRecords)
       .map(({ at, text }) => ({ from: "a user's comment", message: `${at}: ${maskText(text)}` })),

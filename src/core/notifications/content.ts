@@ -1,5 +1,6 @@
 // What a message says, whether it is an email or goes to a channel.
 
+import { describeNotes } from '../../views/notes/notes.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Header } from '../../contracts/incidents/header.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
@@ -72,7 +73,9 @@ export function describeIncidentMessage(
   const evidence = hasEnded(incident.status) ? [] : header.evidence;
   const next = { text: hideCommands(overview.next.text), commands: [] };
   const progress = listProgressSections({ ...overview, done: overview.done.map(hideCommands), next });
-  return { entries: [...listHeaderEntries({ ...header, evidence }, at), ...toEntries('Update', news), ...progress] };
+  // Whoever takes over decides without a request, which would have had the notes.
+  const notes = incident.status === 'escalated' ? describeNotes(overview.notes, 'channel') : [];
+  return { entries: [...listHeaderEntries({ ...header, evidence }, at), ...toEntries('Update', news), ...notes, ...progress] };
 }
 
 /** Ends a message that does not have all of its content. */

@@ -12,8 +12,14 @@ import { applySafeguards } from './safeguards.ts';
 import type { ApprovalRules, DecisionInput, Stage } from './stage.ts';
 import { conclude } from './stage.ts';
 
+/** Nobody would read a note in an unattended run. */
+const applyNotes: Stage = (decision, _rules, { hasNote, isRunning }) =>
+  hasNote && !isRunning && decision.verdict === 'allow'
+    ? conclude(decision, 'needs_approval', { type: 'note' })
+    : decision;
+
 /** What follows the conditions, in order. Only the first two can waive an approval, and none runs after a refusal. */
-const stages: readonly Stage[] = [applyBandOverride, applyAutonomy, applySafeguards, applyFreezes];
+const stages: readonly Stage[] = [applyBandOverride, applyAutonomy, applySafeguards, applyNotes, applyFreezes];
 
 /** Whether a plan may run, who must agree, and when it may start. */
 export interface Decision {

@@ -100,7 +100,7 @@ function listOtherActions(plan: Plan): string[] {
 }
 
 /** Lists a plan's target, and then everything that it writes to. */
-function listTargets(plan: Plan): Resource[] {
+export function listTargets(plan: Plan): Resource[] {
   // A connection has no location, so a command counts where the resource is that its runbook was selected for.
   const subject = Resource.safeParse(plan.runbook?.variables?.resource).data ?? plan.target;
   const written = listEffects(plan).flatMap(({ step, resource }) =>

@@ -66,7 +66,9 @@ export interface DecisionInput {
   now: Instant;
   /** Only the first decision on a plan has them. Its result stays in force when the plan is checked again. */
   circumstances?: Circumstances;
-  /** Set between the steps of a plan, when a freeze no longer withdraws an auto-approval. */
+  /** Whether the plan changes something with a note that asks for caution. */
+  hasNote?: boolean;
+  /** Set between the steps of a plan, when neither a freeze nor a note withdraws an auto-approval any longer. */
   isRunning?: boolean;
 }
 

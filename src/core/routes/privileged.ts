@@ -2,6 +2,7 @@ import { approvalHandlers, decisionHandlers, feedbackHandlers } from './approval
 import { slackLinkHandlers } from './channels.ts';
 import { killSwitchHandlers } from './kill-switch.ts';
 import { overrideHandlers } from './lifecycle.ts';
+import { noteHandlers } from './notes.ts';
 import { projectHandlers } from './projects.ts';
 import { autonomyHandlers } from './reflexion.ts';
 import { reviewHandlers } from './reviews.ts';
@@ -22,6 +23,7 @@ export const privilegedHandlers = [
   reviewHandlers,
   overrideHandlers,
   settingHandlers,
+  noteHandlers,
   killSwitchHandlers,
   autonomyHandlers,
   runbookHandlers,

@@ -1,3 +1,4 @@
+import { listVersions, normalizeDocument, requireVersion } from '../platform/store/setting-history.ts';
 import * as z from 'zod';
 import { Setting } from '../../contracts/api/settings.ts';
 import { tokenSettings } from '../../contracts/auth/scopes.ts';
@@ -21,7 +22,7 @@ import { assertValidPatterns } from '../platform/common/secrets/own-patterns.ts'
 import { commit } from '../platform/store/commit.ts';
 import { buildSettingVersion, loadStoredSetting } from '../platform/store/settings.ts';
 import { assertVersion } from '../platform/store/versions.ts';
-import { defineHandlers, ok, parseBody, type UserRequest } from './handler.ts';
+import { defineHandlers, ok, parseBody, type RoutePorts, type UserRequest } from './handler.ts';
 
 const Document = z.record(z.string(), Json);
 
@@ -36,7 +37,7 @@ function getSettingName(request: UserRequest<'name'>): SettingName {
   return name.data;
 }
 
-/** Handlers for reading and replacing settings, and for trying out a policy. */
+/** Handlers for reading, replacing and restoring settings, and for trying out a policy. */
 export const settingHandlers = defineHandlers('settings', {
   'get-setting': async (ports, request) => {
     const { tenant } = request.user;
@@ -54,58 +55,78 @@ export const settingHandlers = defineHandlers('settings', {
   },
   'simulate-policy': async (ports, { user, body }) => ok(await simulatePolicy(ports, user.tenant, body)),
   'replay-policy': async (ports, { user, body }) => ok(await replayPolicy(ports, user.tenant, body)),
-  /** Replaces the whole document if `If-Match` is the current version. */
-  'put-setting': async ({ store, clock, settings, inventory }, request) => {
-    const user = request.user;
-    const { tenant } = user;
+  'put-setting': async (ports, request) => {
     const name = getSettingName(request);
-    if (user.credential?.method === 'service-token' && !tokenSettings.includes(name))
+    if (request.user.credential?.method === 'service-token' && !tokenSettings.includes(name))
       throw new MendgateError(
         'Forbidden',
         `service tokens cannot replace the ${name} setting, because it affects what may run or who must approve it`,
         'An owner can, in the console or after `mendgate access login`.',
       );
-    const document = parseBody(request, Document);
-    const parsed = settingSchemas[name].safeParse(document);
-    if (!parsed.success)
-      throw new MendgateError(
-        'InvalidInput',
-        formatSettingIssues(name, parsed.error),
-        'Nothing was changed. Correct the listed fields and retry.',
-        { issues: listIssues(parsed.error) },
-      );
-    const policy = name === 'policy' ? settingSchemas.policy.parse(document) : undefined;
-    if (policy) assertValidPolicy(policy);
-    if (name === 'guardrails') assertValidGuardrails(settingSchemas.guardrails.parse(document));
-    if (name === 'masking') assertValidPatterns(settingSchemas.masking.parse(document));
-    if (name === 'probes') assertValidRequestQueries(settingSchemas.probes.parse(document));
-    if (name === 'workflow') {
-      const workflow = settingSchemas.workflow.parse(document);
-      await assertChainChannels(store, tenant, workflow);
-      await assertEscalationChain(store, tenant, workflow);
-      const previous = await loadStoredSetting(store, tenant, name);
-      await assertReachableQuorum(
-        store,
-        tenant,
-        workflow,
-        previous?.problem ? undefined : (await settings.read(tenant, name)).value,
-      );
-    }
-    const saved = await commit(store, { tenant, incident: tenantLogId }, async () => {
-      const stored = await loadStoredSetting(store, tenant, name);
-      const { stamp: current, value: previous } = stored?.problem
-        ? { stamp: stored, value: stored.document }
-        : await settings.read(tenant, name);
-      await assertVersion(store, request.precondition, { tenant, type: 'setting', name, etag: `"${current.version}"` });
-      // Nothing can be compared with an invalid policy, and its repair must not be held up.
-      if (policy && !stored?.problem && request.query.allowUnknownNames !== 'true')
-        await assertKnownNames({ store, inventory }, tenant, policy, settingSchemas.policy.parse(previous));
-      // Without a saved version, the current one is the deployment's.
-      const deployedSha256 = stored ? stored.deployedSha256 : current.sha256;
-      const change = { tenant, name, document, deployedSha256, at: clock.now() };
-      return buildSettingVersion(change, { ...current, value: previous }, { kind: 'user', id: user.id });
-    });
-    const warnings = await reviewSetting({ store, inventory }, tenant, name, document);
-    return ok({ ...saved, ...(warnings.length > 0 && { warnings }) }, { etag: `"${saved.version}"` });
+    return saveSetting(ports, request, { name, document: parseBody(request, Document) });
+  },
+  'list-setting-versions': async (ports, request) =>
+    ok(await listVersions(ports, { tenant: request.user.tenant, name: getSettingName(request) }, request.query)),
+  'get-setting-version': async (ports, request) => {
+    const name = getSettingName(request);
+    const number = /^\d{1,10}$/.test(request.params.version) ? Number(request.params.version) : Number.NaN;
+    const found = await requireVersion(ports, { tenant: request.user.tenant, name }, number);
+    return ok({ name, version: number, document: normalizeDocument(name, found) }, { etag: `"${number}"` });
+  },
+  'restore-setting': async (ports, request) => {
+    const name = getSettingName(request);
+    const { version, document } = await requireVersion(ports, { tenant: request.user.tenant, name }, request.body.restore);
+    return saveSetting(ports, request, { name, document, restoredFrom: version });
   },
 });
+
+type Draft = { name: SettingName; document: z.infer<typeof Document>; restoredFrom?: number };
+
+/** Replaces the whole document if `If-Match` is the current version. */
+async function saveSetting(
+  ports: RoutePorts<'settings'>,
+  { user, precondition, query }: UserRequest & { query: { allowUnknownNames?: string | undefined } },
+  draft: Draft,
+) {
+  const { store, clock, settings } = ports;
+  const { tenant } = user;
+  const { name, document } = draft;
+  await assertValidSetting(ports, tenant, draft);
+  const saved = await commit(store, { tenant, incident: tenantLogId }, async () => {
+    const stored = await loadStoredSetting(store, tenant, name);
+    const { stamp: current, value: previous } = stored?.problem
+      ? { stamp: stored, value: stored.document }
+      : await settings.read(tenant, name);
+    await assertVersion(store, precondition, { tenant, type: 'setting', name, etag: `"${current.version}"` });
+    // Nothing can be compared with an invalid policy, and its repair must not be held up.
+    if (name === 'policy' && !stored?.problem && query.allowUnknownNames !== 'true')
+      await assertKnownNames(ports, tenant, settingSchemas.policy.parse(document), settingSchemas.policy.parse(previous));
+    // Without a saved version, the current one is the deployment's.
+    const deployedSha256 = stored ? stored.deployedSha256 : current.sha256;
+    const change = { ...draft, tenant, deployedSha256, at: clock.now() };
+    return buildSettingVersion(change, { ...current, value: previous }, { kind: 'user', id: user.id });
+  });
+  const warnings = await reviewSetting(ports, tenant, name, document);
+  return ok({ ...saved, ...(warnings.length > 0 && { warnings }) }, { etag: `"${saved.version}"` });
+}
+
+async function assertValidSetting({ store, settings }: RoutePorts<'settings'>, tenant: string, { name, document }: Draft) {
+  const parsed = settingSchemas[name].safeParse(document);
+  if (!parsed.success)
+    throw new MendgateError(
+      'InvalidInput',
+      formatSettingIssues(name, parsed.error),
+      'Nothing was changed. Correct the listed fields and retry.',
+      { issues: listIssues(parsed.error) },
+    );
+  if (name === 'policy') assertValidPolicy(settingSchemas.policy.parse(document));
+  if (name === 'guardrails') assertValidGuardrails(settingSchemas.guardrails.parse(document));
+  if (name === 'masking') assertValidPatterns(settingSchemas.masking.parse(document));
+  if (name === 'probes') assertValidRequestQueries(settingSchemas.probes.parse(document));
+  if (name !== 'workflow') return;
+  const workflow = settingSchemas.workflow.parse(document);
+  await assertChainChannels(store, tenant, workflow);
+  await assertEscalationChain(store, tenant, workflow);
+  const isReadable = !(await loadStoredSetting(store, tenant, name))?.problem;
+  await assertReachableQuorum(store, tenant, workflow, isReadable ? (await settings.read(tenant, name)).value : undefined);
+}

@@ -83,8 +83,8 @@ async function requestAnswer(
   const evidence = await loadClusterState(ports.objects, input.clusterState);
   const background = await loadBackground(store, stored);
   const isCorrection = state.correction !== undefined;
-  const comments = background.comments?.map(({ text }) => text) ?? [];
-  const more = [stored.restartedAt ?? '', ...comments, ...(isCorrection ? refusals : [])];
+  const teamWords = [...(background.comments ?? []), ...(background.notes ?? [])].map(({ text }) => text);
+  const more = [stored.restartedAt ?? '', ...teamWords, ...(isCorrection ? refusals : [])];
   const present = describeSituation(await loadSubject(ports, stored, evidence), background, more);
   // An alert that joins during a pause must not start the conversation again.
   const situation = paused ?? hashSituation(present);

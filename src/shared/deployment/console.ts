@@ -24,6 +24,7 @@ export const consolePaths = [
   '/knowledge',
   '/knowledge/:tab',
   '/knowledge/documents/:document',
+  '/notes',
   '/analytics',
   '/analytics/:tab',
   '/settings',

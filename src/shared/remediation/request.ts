@@ -1,5 +1,6 @@
 // Mendgate waits for users with two records: an approval request, and a request to run steps. They share their IDs.
 
+import { toNoteStamp } from '../../contracts/notes/note.ts';
 import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
 import type { ApprovalRequestView } from '../../contracts/api/incidents.ts';
 import { countComments } from '../../contracts/incidents/comments.ts';
@@ -33,5 +34,6 @@ export const getExpectedStart = ({ hold, schedule }: Pick<ApprovalRequestView, '
 export const getReviewedFields = (request: ApprovalDetails) => ({
   planHash: request.planHash,
   seenComments: countComments(request),
+  seenNotes: (request.notes ?? []).map(toNoteStamp),
   expectedStart: getExpectedStart(request),
 });

@@ -1,7 +1,8 @@
+import { describeNotes } from '../notes/notes.ts';
 import { undoActionId } from '../../contracts/changes/revert.ts';
 import type { SafetyLevel } from '../../contracts/remediation/safety.ts';
 import { shortenRevision } from '../changes/commits.ts';
-import { summarizeSafety } from '../remediation/safety.ts';
+import { rateDecision } from '../remediation/safety.ts';
 import { describeSubmitter } from '../remediation/submission.ts';
 import { type Answer, listAnswers } from './answers.ts';
 import { type ChangeView, describeChange, describeRunner, describeScope } from './change.ts';
@@ -40,15 +41,16 @@ export function describeDecision(
   readers: Readers = 'users',
   getName?: (id: string) => string,
 ): DecisionView {
-  const { plan, earlierAttempts = [] } = context;
+  const { notes, earlierAttempts = [] } = context;
   const change = describeChange(context, readers);
   const showsDiff = change.changes.some(({ isDiff, whole }) => isDiff && !whole?.isCut);
   return {
     background: describeUndoReason(context, readers),
     title: formatFixTitle(context),
-    level: summarizeSafety(plan).level,
+    level: rateDecision(context),
     ...change,
     notices: [
+      ...describeNotes(notes, readers, getName),
       ...describeSolution(context),
       ...describeAddedUndo(context),
       ...toEntries('Origin', describeRequester(context)),

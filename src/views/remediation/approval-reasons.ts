@@ -33,8 +33,10 @@ export const incidentReasons = {
   releaseOnly: 'only the verdict on a release reports the problem, and none of your alerts does',
 };
 
+const noteReason = { note: 'the team has a note on what the plan changes' };
+
 /** Everything that needs approval whatever the settings say, as the console and the documentation list it. */
-export const alwaysNeedsApproval = Object.values({ ...planReasons, ...historyReasons, ...incidentReasons });
+export const alwaysNeedsApproval = Object.values({ ...planReasons, ...noteReason, ...historyReasons, ...incidentReasons });
 
 /** Returns the first reason that holds. The type makes the caller check every reason in the table. */
 export function findReason<K extends PlainGrounds>(
@@ -47,6 +49,7 @@ export function findReason<K extends PlainGrounds>(
 
 const clauses: Record<PlainGrounds, string> = {
   ...planReasons,
+  ...noteReason,
   ...historyReasons,
   ...incidentReasons,
   noMatch: 'that is the default for plans that match no rule',

@@ -19,6 +19,7 @@ const coreFeatures = [
   'actions',
   'actions/safety',
   'policy',
+  'notes',
   'diagnosis/causes',
   'diagnosis',
   'diagnosis/detection',

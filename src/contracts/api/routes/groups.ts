@@ -16,6 +16,7 @@ export { knowledgeRoutes } from '../knowledge.ts';
 export { lifecycleRoutes, overrideRoutes } from '../lifecycle.ts';
 export { linkRoutes } from '../links.ts';
 export { llmModelRoutes, llmUsageRoutes, questionRoutes } from '../llm.ts';
+export { noteRoutes } from '../notes.ts';
 export { autonomyRoutes, reflexionRoutes } from '../reflexion.ts';
 export { repositoryRoutes, repositoryTestRoutes } from '../repositories.ts';
 export { reviewRoutes } from '../reviews.ts';

@@ -1,6 +1,5 @@
 import { searchDomain } from '../../../contracts/aws/resource-types/opensearch.ts';
-import { awsResourceTypes } from '../../../contracts/aws/resource-types/registry.ts';
-import { type AwsKind, type AwsRef, awsKinds } from '../../../contracts/aws/resources.ts';
+import { type AwsKind, type AwsRef, awsKinds, parseResourceArn } from '../../../contracts/aws/resources.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
 import { compileTrustedPattern } from '../../../text/text.ts';
 
@@ -45,15 +44,13 @@ export function findAwsAddresses(value: string): AwsAddress[] {
 
 /** Finds the ARNs of the supported types of resource in a setting or a log line. */
 export function findAwsArns(value: string): AwsAddress[] {
-  const arns = value
-    .slice(0, maxTextLength)
-    .matchAll(/arn:aws[a-z-]{0,10}:([a-z\d-]+):([a-z\d-]+):(\d{12}):([\w./:-]+)/g);
-  return [...arns].flatMap(([text, service, region = '', account = '', resource]) =>
-    awsResourceTypes.flatMap(({ kind, arn }) => {
-      const { name, parent } = arn?.exec(`${service}:${resource}`)?.groups ?? {};
-      return name ? { text, region, account, ref: { kind, name, ...(parent && { namespace: parent }) } } : [];
-    }),
-  );
+  const arns = value.slice(0, maxTextLength).match(/arn:aws[a-z-]{0,10}:[a-z\d-]+:[a-z\d-]+:\d{12}:[\w./:-]+/g) ?? [];
+  return arns.flatMap((text) => {
+    const resource = parseResourceArn(text);
+    if (resource === undefined) return [];
+    const { region, account, ...ref } = resource;
+    return { text, region, account, ref };
+  });
 }
 
 /** Whether an address can be in the account and Region of a resource. */

@@ -1,3 +1,4 @@
+import type { Note } from '../../../contracts/notes/note.ts';
 import type { IncidentRecords } from '../../../contracts/api/incidents.ts';
 import type { Proposal, Remediation } from '../../../contracts/remediation/remediation.ts';
 import type { Verification } from '../../../contracts/remediation/verification.ts';
@@ -9,6 +10,7 @@ export interface OverviewFacts extends IncidentRecords {
   /** The IDs of other active incidents with the same cause or, without a cause, in the same namespace. */
   related: readonly string[];
   isKillSwitchOn: boolean;
+  notes?: Note[];
   /** By proposal ID, what keeps an approved plan from starting. Each text completes "because". */
   delays: ReadonlyMap<string, string>;
   /** Whether the text may have the output of a step and the measurements of a verdict. Only users may read those. */

@@ -70,6 +70,7 @@ export function buildOverview(facts: OverviewFacts): IncidentOverview {
     ],
     next: { text, commands },
     ...(isEscalated ? describeFindings(facts) : { changes: [], ruledOut: [], notChecked: [] }),
+    notes: facts.notes,
     page: findMatchingPage(incident, reasoning)?.document,
     draft: isEscalated ? draft?.runbook?.name : undefined,
     links: listLinks(facts),

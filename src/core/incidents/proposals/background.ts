@@ -9,7 +9,7 @@ import type { Background } from '../../llm/investigation/context.ts';
 import type { Store } from '../../platform/ports/storage.ts';
 import { loadIncidentDetails } from '../details.ts';
 
-/** Loads what a model is told besides the evidence: the alerts, retrieved documents, and the earlier plans. */
+/** Loads what a model is told besides the evidence: the alerts, retrieved documents, the team's words and the earlier plans. */
 export async function loadBackground(store: Store, incident: Incident): Promise<Background> {
   const { tenant, project, namespace, workload, diagnosis } = incident;
   const [details, alertQueries, known] = await Promise.all([
@@ -30,6 +30,7 @@ export async function loadBackground(store: Store, incident: Incident): Promise<
     knowledge: { ...(details.reasoning ?? emptyReasoning), solutions },
     hint: incident.correction?.likelyCause,
     comments: incident.comments?.latest,
+    notes: details.overview.notes,
     plans: details,
   };
 }

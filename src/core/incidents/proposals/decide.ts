@@ -1,3 +1,4 @@
+import { changesNotedResource } from '../../notes/lookup.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { type Episode, hasFailed } from '../../../contracts/learning/episode.ts';
@@ -53,7 +54,8 @@ export async function loadDecisionInput(
     lapse: proposal.previousLapse,
     unownedTarget: facts.chosen?.isRequested ? await findUnownedTarget(store, incident, proposal.plan) : undefined,
   };
-  return { facts, record: await loadTrackRecord(store, proposal, episodes, now), circumstances, now };
+  const record = await loadTrackRecord(store, proposal, episodes, now);
+  return { facts, record, circumstances, hasNote: await changesNotedResource(store, proposal), now };
 }
 
 function hasFailedFix(

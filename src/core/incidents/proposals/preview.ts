@@ -1,3 +1,5 @@
+import { hasCaution } from '../../../contracts/notes/note.ts';
+import { listNotes } from '../../notes/lookup.ts';
 import pMap from 'p-map';
 import type {
   PolicyOutcome,
@@ -53,12 +55,12 @@ function toOutcome({ policy, freeze }: Decision): PolicyOutcome {
 }
 
 /**
- * Triages a monitor's alert and decides on an assumed plan that passed its dry run and has no track record. It reads only settings.
+ * Triages a monitor's alert and decides on an assumed plan that passed its dry run and has no track record. It reads only settings and notes.
  *
  * @throws MendgateError `InvalidInput` for an invalid draft, or an unknown action or cause.
  */
 export async function simulatePolicy(
-  { settings, clock }: Pick<Ports, 'settings' | 'clock'>,
+  { store, settings, clock }: Pick<Ports, 'store' | 'settings' | 'clock'>,
   tenant: string,
   request: SimulationRequest,
 ): Promise<Simulation> {
@@ -75,12 +77,15 @@ export async function simulatePolicy(
   };
   const resource = { kind: '', name: '', ...(namespace && { namespace }) };
   const record = { cluster: cluster ?? '', failing: resource, target: resource, changed: [], successes: 0 };
+  const resources = [{ ...resource, name: alert.workload ?? '' }];
+  const hasNote = hasCaution(await listNotes(store, { tenant, projects: 'all' }, { cluster, resources }));
   const outcomes = listAssumedPlans(request.plan).map((plan) => {
     const facts = { ...plan, ...target, severity: triage.severity, hasRollback: true, dryRunPassed: true };
     const canEarnAutonomy = !plan.irreversible && !isRevertAction(plan.action) && plan.action !== undoActionId;
     const decision = decide(rules, {
       facts,
       record: { ...record, confidence: plan.confidence, canEarnAutonomy },
+      hasNote,
       now: at,
     });
     const { requiredApprovals, notBefore } = decision;

@@ -130,6 +130,7 @@ export const lifetimes: Readonly<Record<keyof typeof schemas, Lifetime>> = {
   credentialValue: configuration,
   manifest: configuration,
   repository: configuration,
+  note: configuration,
   activeRunbook: { until: 'its runbook is deactivated' },
 
   quotaUse: single('API quota of an AWS Region'),

@@ -5,7 +5,6 @@ import { hasCluster } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine } from '../../../contracts/diagnosis/evidence.ts';
 import type { Observation } from '../../../contracts/diagnosis/observation.ts';
-import type { Comments } from '../../../contracts/incidents/comments.ts';
 import type { Citation } from '../../../contracts/knowledge/citation.ts';
 import type { RecalledFix } from '../../../contracts/learning/user-fix.ts';
 import type { Reasoning } from '../../../contracts/llm/reasoning.ts';
@@ -32,16 +31,13 @@ import { describeReadScope, isLineInScope, isResourceInScope, type ReadScope } f
 import { listSignals, MetricType } from './reads/signals.ts';
 import { describeMcpServers } from './reads/sources/mcp.ts';
 import { formatLabels } from './render.ts';
+import { describeTeam, type TeamWords } from './team.ts';
 import { describeUserFixes } from './user-fixes.ts';
 
 /** What an incident adds to the cluster evidence. The CLI has only the alerts. */
-export interface Background {
+export interface Background extends TeamWords {
   alerts?: readonly Alert[];
   alertQueries?: readonly AlertQuery[];
-  /** What a user thinks is the cause. */
-  hint?: string | undefined;
-  /** Oldest first. */
-  comments?: Comments['latest'] | undefined;
   userFixes?: readonly RecalledFix[];
   plans?: PlanHistory;
   knowledge?:
@@ -166,14 +162,6 @@ function describeAlerts({ alerts = [] }: Background): Section[] {
     return sanitizeLine(maskText(parts.filter(Boolean).join('; ')));
   });
   return toSection('context', 'alerts', lines, { share: 600 });
-}
-
-function describeTeam({ hint, comments = [] }: Background): Section[] {
-  const lines = comments.toReversed().map(({ by, at, text }) => sanitizeLine(maskText(`${at} ${by}: ${text}`)));
-  return [
-    ...toSection('context', "a user's hint", hint ? [hint] : [], { share: 600 }),
-    ...toSection('context', "the team's comments, newest first", lines, { share: 1200, width: 1000 }),
-  ];
 }
 
 /** What a command printed is evidence as a log is, so a finding can rest on it. */

@@ -1,3 +1,4 @@
+import { describeNotes } from '../../../views/notes/notes.ts';
 import { toDecisionFields } from '../../../contracts/api/approvals.ts';
 import type { User } from '../../../contracts/auth/user.ts';
 import { type SlackAccount, type SlackApp, SlackClick, type SlackReply } from '../../../contracts/channels/slack.ts';
@@ -9,7 +10,7 @@ import { formatPlanLocation } from '../../../views/decision/change.ts';
 import { listRemarks } from '../../../views/decision/remarks.ts';
 import { describeStart } from '../../../views/decision/request.ts';
 import { formatEntry } from '../../../views/decision/section.ts';
-import { safetyLevelLabels, summarizeSafety } from '../../../views/remediation/safety.ts';
+import { safetyLevelLabels, rateDecision } from '../../../views/remediation/safety.ts';
 import { requireApprover } from '../../approvals/approvers.ts';
 import { assertDecidable } from '../../approvals/decisions.ts';
 import { getApprovalRequest, requireProposal } from '../../approvals/requests.ts';
@@ -103,10 +104,11 @@ async function askToConfirm(ports: ClickPorts, user: User, vote: Vote, code: str
   const choice = listChoices(details).find(({ verdict }) => verdict === vote.verdict);
   if (choice === undefined)
     throw new MendgateError('Unprocessable', 'this plan cannot be approved from Slack', 'Review it in the console.');
-  const { level } = summarizeSafety(plan);
+  const level = rateDecision(details);
   const target = [formatPlanLocation(details), plan.target.namespace, plan.target.name].filter(Boolean).join('/');
   // The message may be older than the settings, and than what teammates said.
-  const remarks = [...listRemarks(details, 'channel'), ...describeStart(details)].flatMap(formatEntry);
+  const said = [...describeNotes(details.notes, 'channel'), ...listRemarks(details, 'channel')];
+  const remarks = [...said, ...describeStart(details)].flatMap(formatEntry);
   const startsAtOnce = vote.verdict === 'approved' && !details.confirmation && getExpectedStart(details) === 'now';
   if (startsAtOnce) remarks.push('It starts as soon as it has its approvals.');
   const mode = singleApprover ? ' in single-approver mode' : '';

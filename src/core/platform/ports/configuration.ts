@@ -13,12 +13,9 @@ export interface Settings {
   read<N extends SettingName>(
     tenant: string,
     name: N,
-  ): Promise<{
-    value: SettingValue<N>;
-    stamp: SettingRef;
-    /** The default, if the tenant has a version of its own. */
-    overridden?: SettingValue<N>;
-  }>;
+  ): Promise<{ value: SettingValue<N>; stamp: SettingRef }>;
+  /** Returns the deployment's document, which applies to a tenant that has no version of its own. */
+  getDefault<N extends SettingName>(name: N): SettingValue<N>;
 }
 
 /** Read access to secrets. */

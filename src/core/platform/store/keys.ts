@@ -159,6 +159,8 @@ export const keys = {
   channelTurns: (tenant: string, channel: string) => buildKey(circuitPartition(tenant), `TURNS#CHANNEL#${channel}`),
   setting: (tenant: string, name: string, version: number) =>
     buildKey(`${tenant}#SETTING#${name}`, `V#${padSequence(version)}`),
+  /** `group` is shared by the notes that one lookup needs. */
+  note: (tenant: string, group: string, id: string) => buildKey(notePartition(tenant), `${prefixes.note(group)}${id}`),
   document: (tenant: string, id: string) => buildKey(documentPartition(tenant), id),
   /** The start of the ID spreads a tenant's chunks over partitions. */
   chunkText: (tenant: string, id: string) => buildKey(`${tenant}#KNOWLEDGE#CHUNKS#${id.slice(0, 2)}`, id),
@@ -282,6 +284,8 @@ export const prefixes = {
   llmShare: 'SHARE#',
   llmQueuedReview: 'REVIEW#',
   silence: 'SILENCE#',
+  notes: 'NOTE#',
+  note: (group: string): string => `NOTE#${group}#`,
   runbook: 'RUNBOOK#',
   manifest: 'MANIFEST#',
   repository: 'REPOSITORY#',
@@ -377,6 +381,8 @@ export const silencePartition = (tenant: string): string => `${tenant}#SILENCES`
 export const suppressedPartition = (tenant: string): string => `${tenant}#SUPPRESSED`;
 /** Returns the partition key shared by all versions of a setting. */
 export const settingPartition = (tenant: string, name: string): string => `${tenant}#SETTING#${name}`;
+/** Returns the partition key of a tenant's notes on services. */
+export const notePartition = (tenant: string): string => `${tenant}#NOTES`;
 /** Returns the partition key of a tenant's runbooks and their versions. */
 export const runbookPartition = (tenant: string): string => `${tenant}#RUNBOOKS`;
 

@@ -49,6 +49,7 @@ import { PrivateThread } from '../../../contracts/llm/private-thread.ts';
 import { QuestionOrigin, QuestionRecord } from '../../../contracts/llm/question.ts';
 import { LlmTriageResult, Reasoning } from '../../../contracts/llm/reasoning.ts';
 import { LlmTurns, QueuedReview } from '../../../contracts/llm/turns.ts';
+import { Note } from '../../../contracts/notes/note.ts';
 import { SentRequests } from '../../../contracts/probes/own-requests.ts';
 import { Enhancement, ProbeRunRecord, ScheduleState, StoredManifest } from '../../../contracts/probes/schedule.ts';
 import { ReleaseTask, StoredRelease } from '../../../contracts/releases/release.ts';
@@ -266,6 +267,7 @@ export const schemas = {
   correlationKey: defineSchema('CORRELATION', CorrelationKey, ({ until }, key) => listByAge('CORRELATION', key, until)),
   report: defineSchema('REPORT', StoredReport, (value) => ({ list: indexes.reports(value.tenant), order: value.id })),
   setting: defineSchema('SETTING', SettingVersion),
+  note: defineSchema('NOTE', Note),
   document: defineSchema('DOCUMENT', DocumentRecord),
   chunkText: defineSchema('CHUNK', ChunkText),
   contentHash: defineSchema('CONTENTHASH', ContentHashRecord),

@@ -62,21 +62,22 @@ export async function loadStoredSetting<N extends SettingName>(
 
 /** Builds the write and the audit entry that replace a setting with a valid document. */
 export function buildSettingVersion(
-  change: Pick<SettingVersion, 'tenant' | 'document' | 'deployedSha256' | 'at'> & { name: SettingName },
+  change: Pick<SettingVersion, 'tenant' | 'document' | 'deployedSha256' | 'restoredFrom' | 'at'> & { name: SettingName },
   previous: { version: number; sha256: string; value: unknown },
   actor: Actor,
 ): ChangeSet<{ name: SettingName; version: number; sha256: string }> {
-  const { tenant, name, document, at } = change;
+  const { tenant, name, document, restoredFrom, at } = change;
   const version = previous.version + 1;
   const sha256 = hashJson(document);
+  const changes = describeChanges(previous.value, settingSchemas[name].parse(document), redactText);
   const next: SettingVersion = {
     ...change,
     version,
     sha256,
     by: actor.id,
     ...(actor.kind !== 'user' && { isDeployed: true }),
+    ...(version === 1 && { changes }),
   };
-  const changes = describeChanges(previous.value, settingSchemas[name].parse(document), redactText);
   return {
     output: { name, version, sha256 },
     writes: [createItem(schemas.setting, keys.setting(tenant, name, version), next)],
@@ -86,7 +87,7 @@ export function buildSettingVersion(
         actor,
         event: 'setting_changed',
         subject: name,
-        detail: { version, sha256, before: previous.sha256, changes },
+        detail: { version, sha256, before: previous.sha256, changes, ...(restoredFrom !== undefined && { restoredFrom }) },
       },
     ],
   };
@@ -106,8 +107,9 @@ export function createSettingsReader(store: Pick<Store, 'query'>, defaults: Defa
       // Another release may have saved a document that is invalid for this one. Fail closed instead of falling back.
       if (stored.problem) throw stored.problem;
       const stamp = { document: name, version: stored.version, sha256: stored.sha256 };
-      return { value: stored.value, stamp, overridden: defaults[name] };
+      return { value: stored.value, stamp };
     },
+    getDefault: (name) => defaults[name],
   };
 }
 

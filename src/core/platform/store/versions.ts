@@ -27,6 +27,7 @@ const changeEvents = {
   'service manifest': /^manifest_/,
   setting: /^setting_changed/,
   tenant: /^tenant_saved/,
+  'the note on': /^note_/,
   'the triage of incident': /^triage_reviewed/,
   user: /^user_(added|updated)/,
   webhook: /^webhook_(?!tested)/,
