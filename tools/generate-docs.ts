@@ -213,6 +213,8 @@ A saved version takes precedence over [the default files](../../layers/default-c
 \`--default-config\` directory or the Helm chart's \`settings\`, but only until the server starts with a change to that document. The document is
 then saved as a new version in every tenant that has one, and the audit log records that.
 
+Every version is kept, and [can be restored](setting-history.md).
+
 In a field's name, \`[]\` stands for each item of a list and \`*\` for each key of a map.`;
 
 function renderSettings(): string {

@@ -45,3 +45,10 @@ export const inferCronJobName = (job: string): string => cronJobPattern.exec(job
 /** Removes only an unambiguous pod suffix. Use it for fields that usually contain a workload name. */
 export const stripPodSuffix = (name: string): string =>
   replicaSetPodPattern.exec(name)?.[1] ?? cronJobPodPattern.exec(name)?.[1] ?? name;
+
+/** Infers the name of the workload that has created an object, if the object is of a kind that workloads create. */
+export function inferOwnerName({ kind, name }: { kind: string; name: string }): string | undefined {
+  if (kind === 'Pod') return inferWorkloadName(name);
+  if (kind === 'Job') return inferCronJobName(name);
+  return kind === 'ReplicaSet' ? inferDeploymentName(name) : undefined;
+}

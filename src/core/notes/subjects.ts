@@ -2,7 +2,7 @@
 
 import { isAwsResource, type Resource } from '../../contracts/common/resource.ts';
 import { type NoteSubject, toNoteResource } from '../../contracts/notes/note.ts';
-import { inferCronJobName, inferDeploymentName, inferWorkloadName } from '../alerts/workload-names.ts';
+import { inferOwnerName } from '../alerts/workload-names.ts';
 import { deriveId } from '../platform/store/hash.ts';
 
 /** Returns the ID of a subject's note. Two ARNs of one resource, such as those of a function and its alias, have the same. */
@@ -36,8 +36,3 @@ export function isAbout(subject: NoteSubject, cluster: string | undefined, resou
   return resource.kind !== 'Namespace' && [resource.name, inferOwnerName(resource)].includes(subject.workload);
 }
 
-function inferOwnerName({ kind, name }: Resource): string | undefined {
-  if (kind === 'Pod') return inferWorkloadName(name);
-  if (kind === 'Job') return inferCronJobName(name);
-  return kind === 'ReplicaSet' ? inferDeploymentName(name) : undefined;
-}

@@ -1,3 +1,4 @@
+import { inferOwnerName } from '../alerts/workload-names.ts';
 import type { Severity } from '../../contracts/alerts/alert.ts';
 import { isRevertAction, undoActionId } from '../../contracts/changes/revert.ts';
 import { Resource } from '../../contracts/common/resource.ts';
@@ -48,7 +49,7 @@ export interface PolicyFacts {
   otherLocations?: readonly Location[];
   /** The name of the plan's target. */
   name?: string | undefined;
-  /** The names of the other resources that the steps change. */
+  /** The names of the other resources that the steps change, and of the workloads whose pods or Jobs they change. */
   otherNames?: readonly string[];
   isSimulated?: boolean | undefined;
   confidence: number;
@@ -159,7 +160,7 @@ export function buildPolicyFacts(input: {
     ...(plan.target.namespace !== undefined && { namespace: plan.target.namespace }),
     otherLocations: listOtherLocations(plan, input.cluster),
     name: plan.target.name,
-    otherNames: [...new Set(listTargets(plan).map(({ name }) => name))].slice(1),
+    otherNames: [...new Set(listTargets(plan).flatMap((item) => [item.name, inferOwnerName(item) ?? item.name]))].slice(1),
     isSimulated,
     // A model or submitter must not be able to select a more lenient band with its confidence.
     confidence: isLlmPlan || plan.origin === 'external' ? 0 : plan.confidence,

@@ -84,6 +84,7 @@ function listScreens(incident: string): Screen[] {
     { name: 'tokens', path: '/settings/tokens', ready: /this session/ },
     { name: 'ask', path: '/ask', ready: /only you see the answer/ },
     { name: 'silences', path: '/silences', ready: /No suppressed alerts/ },
+    { name: 'notes', path: '/notes', ready: /No notes/ },
     { name: 'temporary-changes', path: '/temporary-changes', ready: /Recently ended/ },
     { name: 'executions', path: '/executions', ready: /No executions/ },
     {

@@ -231,6 +231,7 @@ const otherRoutes: readonly RouteId[] = [
   'ask-question',
   'ask-private-question',
   'roll-back-strategy',
+  'restore-setting',
   'cancel-execution',
   'draft-runbook',
   'activate-runbook',

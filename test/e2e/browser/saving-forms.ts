@@ -279,6 +279,14 @@ export function listSavingForms({ target, prometheus, git, incident }: Surroundi
       input: { Matchers: 'namespace=pay', Comment: 'Maintenance' },
       stored: ['silences', { items: [{}, {}] }],
     },
+    add('save-note', '/notes', 'Add note', { Namespace: 'pay', Note: 'First' }, 'notes'),
+    {
+      ...update('save-note', '/notes', 'demo/pay'),
+      submit: 'Save note',
+      input: { Note: 'Mine' },
+      theirs: { input: { 'Information only': true } },
+      stored: ['notes', { items: [{ text: 'Mine', informational: true }] }],
+    },
     {
       route: 'create-incident',
       page: '/incidents',

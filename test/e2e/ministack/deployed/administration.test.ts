@@ -52,6 +52,16 @@ test('an owner manages users, projects, silences, runbooks, connections and webh
   await call('GET', 'setup');
 });
 
+test('an owner writes a note, and restores a setting', async () => {
+  const { id } = await call('POST', 'notes', { cluster: 'prod', namespace: 'noted', workload: 'search', text: 'Ask.' });
+  expect(await call('GET', 'notes')).toMatchObject({ items: [{ id }] });
+  await call('DELETE', `notes/${id}`);
+  const { version } = await call('GET', 'settings/drafting');
+  const restore = { token, body: { restore: version }, headers: { 'if-match': `"${version}"` } };
+  expect(await deployment.request('POST', '/api/v1/settings/drafting/versions', restore)).toMatchObject({ status: 200 });
+  expect(await call('GET', 'settings/drafting/versions?limit=1')).toMatchObject({ items: [{ restoredFrom: version }] });
+});
+
 test('an owner checks a cluster and a policy, and handles an incident by hand', async () => {
   await call('POST', 'clusters/prod/test', {});
   await call('POST', 'diagnoses', { cluster: 'prod', namespace: 'default' });

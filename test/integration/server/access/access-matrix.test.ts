@@ -69,6 +69,7 @@ async function seed(server: HttpTestServer) {
     diagnosis: diagnosis.id,
     pod: /pod\/shop\/([\w-]+)/.exec(JSON.stringify(diagnosis))?.[1],
     job: job.id,
+    note: (await post('/notes', { ...shop, text: 'confidential' })).id,
     document: await firstId('/knowledge/documents'),
   };
   const ofTenant = {

@@ -329,6 +329,13 @@ test('every route returns its declared response, and every change is audited', a
     await call('put-setting', { name: setting }, edit);
     expect((await call('get-setting', { name: setting })).body.version).toBe(1);
   }
+  await call('list-setting-versions', { name: 'policy' });
+  await call('get-setting-version', { name: 'policy', version: '1' });
+  await call('restore-setting', { name: 'policy' }, { body: { restore: 0 }, headers: { 'if-match': '"1"' } });
+  const note = { note: String((await call('save-note', {}, { body: { service: 'ledger', text: 'Ask first.' } })).body.id) };
+  await call('list-notes');
+  await call('get-note', note);
+  await call('delete-note', note);
   await call('put-kill-switch', {}, { body: { stopped: true } });
   await call('put-kill-switch', {}, { body: { stopped: true } });
   await call('get-kill-switch');

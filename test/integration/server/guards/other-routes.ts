@@ -67,6 +67,9 @@ export const otherRoutes: Record<string, RouteId[]> = {
   ],
   "They change Mendgate's own configuration or records.": [
     'put-setting',
+    'restore-setting',
+    'save-note',
+    'delete-note',
     'put-kill-switch',
     'run-temporary-change-command',
     'roll-back-strategy',
