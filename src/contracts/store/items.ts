@@ -345,7 +345,7 @@ export const SettingVersion = z.strictObject({
   isDeployed: z.literal(true).optional(),
   /** The earlier version that this one is a copy of. 0 is the default. */
   restoredFrom: z.int().min(0).optional(),
-  /** Set on version 1: how it differs from the default, which is not stored and can change. */
+  /** How it differs from what it replaced, as in the audit log. The default is not stored, and can change. */
   changes: z.array(z.string()).optional(),
   by: z.string(),
   at: Instant,

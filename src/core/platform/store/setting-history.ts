@@ -52,7 +52,7 @@ export async function listVersions(
 ): Promise<{ items: SettingHistoryEntry[]; cursor: string | null }> {
   const latest = (await loadStoredSetting(ports.store, ref.tenant, ref.name))?.version ?? 0;
   const first = Math.min(latest, Number(cursor ?? latest));
-  // The last version of a page is compared with the first of the next.
+  // An earlier release did not store the changes, so its versions are compared with the one before.
   const numbers = Array.from({ length: Math.min(limit, first) + 1 }, (_, index) => first - index);
   const versions = await Promise.all(numbers.map((number) => loadVersion(ports, ref, number)));
   const items = versions.slice(0, limit).flatMap((item, index) => {

@@ -74,9 +74,9 @@ export function buildSettingVersion(
     ...change,
     version,
     sha256,
+    changes,
     by: actor.id,
     ...(actor.kind !== 'user' && { isDeployed: true }),
-    ...(version === 1 && { changes }),
   };
   return {
     output: { name, version, sha256 },
