@@ -46,7 +46,9 @@ export async function applyEvents(client: QueryClient, frames: readonly StreamEv
   if (frames.some(({ event }) => event.startsWith('runbook_')))
     refreshes.push(client.invalidateQueries({ queryKey: queryKeys.runbooks }));
   if (frames.some(({ event }) => event.startsWith('note_')))
-    refreshes.push(...[queryKeys.notes, queryKeys.approvals, ['incident']].map((queryKey) => client.invalidateQueries({ queryKey })));
+    refreshes.push(
+      ...[queryKeys.notes, queryKeys.approvals, ['incident']].map((queryKey) => client.invalidateQueries({ queryKey })),
+    );
   if (frames.some(({ event }) => event.startsWith('temporary_change_')))
     refreshes.push(client.invalidateQueries({ queryKey: queryKeys.temporaryChanges }));
   if (frames.some(({ event, subject }) => event === 'setting_changed' && subject === 'kill-switch'))

@@ -1,4 +1,3 @@
-import { describeIncidentNotes } from '../../src/views/notes/notes.ts';
 import Button from '@cloudscape-design/components/button';
 import Link from '@cloudscape-design/components/link';
 import { Fragment, type ReactNode, useState } from 'react';
@@ -10,6 +9,7 @@ import { describeHeader, omitShown } from '../../src/views/incidents/header.ts';
 import { getStatusName, incidentLabels } from '../../src/views/incidents/lifecycle.ts';
 import { formatStatus, listExternalLinks } from '../../src/views/incidents/overview.ts';
 import { formatRate } from '../../src/views/learning/format.ts';
+import { describeIncidentNotes } from '../../src/views/notes/notes.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { ApprovalPanel } from '../approvals/approval-panel.tsx';
 import { Answer } from '../components/answer.tsx';

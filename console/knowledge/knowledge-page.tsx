@@ -1,9 +1,9 @@
-import { PageButton } from '../app/navigation.tsx';
 import Header from '@cloudscape-design/components/header';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import Tabs from '@cloudscape-design/components/tabs';
 import type { ReactNode } from 'react';
 import { useLocation, useParams } from 'wouter';
+import { PageButton } from '../app/navigation.tsx';
 import { DocumentsTab } from './documents-tab.tsx';
 import { FilesTab, MisreadFilesAlert } from './files-tab.tsx';
 import { SearchTab } from './search-tab.tsx';
@@ -23,7 +23,11 @@ export function KnowledgePage(): ReactNode {
   const [, navigate] = useLocation();
   return (
     <SpaceBetween size="s">
-      <Header variant="h1" description="Your runbooks, tickets, chats and past incidents. Triage and plans cite them." actions={<PageButton href="/notes" />}>
+      <Header
+        variant="h1"
+        description="Your runbooks, tickets, chats and past incidents. Triage and plans cite them."
+        actions={<PageButton href="/notes" />}
+      >
         Knowledge
       </Header>
       <MisreadFilesAlert />

@@ -2,7 +2,13 @@ import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import type { Note } from '../../src/contracts/notes/note.ts';
 import { Policy } from '../../src/contracts/remediation/policy.ts';
-import { describeEffect, formatSubject, listFreezesOf, nameFreeze, toSubjectCondition } from '../../src/views/notes/notes.ts';
+import {
+  describeEffect,
+  formatSubject,
+  listFreezesOf,
+  nameFreeze,
+  toSubjectCondition,
+} from '../../src/views/notes/notes.ts';
 import { describeFreezeTimes } from '../../src/views/remediation/policy.ts';
 import { api } from '../api/client.ts';
 import { queryKeys, useSetting } from '../api/queries.ts';
@@ -28,7 +34,7 @@ export function NotesPage(): ReactNode {
     isOwner(me) &&
     ((onClose: () => void) => <SettingDialog name="policy" title={title} prepare={prepare} onClose={onClose} />);
   return (
-    <ResourceTable
+    <ResourceTable<Note>
       variant="h1"
       title="Service notes"
       description="A note is shown beside every decision about its service, and the LLM reads it. It never permits anything. To enforce a time, an owner also freezes the service."
@@ -52,11 +58,14 @@ export function NotesPage(): ReactNode {
         Edit: canEdit && ((onClose) => <EditNoteDialog note={note} onClose={onClose} />),
         Freeze: editPolicy('Save weekly freeze', (latest) => prepareFreeze(note, latest)),
         Unfreeze:
-          listFreezesOf(note, policy).length > 0 && editPolicy('Remove freeze', (latest) => prepareUnfreeze(note, latest)),
+          listFreezesOf(note, policy).length > 0 &&
+          editPolicy('Remove freeze', (latest) => prepareUnfreeze(note, latest)),
         Delete:
           canEdit &&
-          confirm('Delete note', `Approvers will no longer see the note on ${formatSubject(note)}. Its freezes stay.`, () =>
-            api.call('delete-note', { params: { note: note.id } }),
+          confirm(
+            'Delete note',
+            `Approvers will no longer see the note on ${formatSubject(note)}. Its freezes stay.`,
+            () => api.call('delete-note', { params: { note: note.id } }),
           ),
       })}
     />

@@ -1,4 +1,3 @@
-import { SettingHistory } from './setting-history.tsx';
 import Header from '@cloudscape-design/components/header';
 import Select from '@cloudscape-design/components/select';
 import SpaceBetween from '@cloudscape-design/components/space-between';
@@ -9,6 +8,7 @@ import { settingDescriptions } from '../../src/views/config/settings.ts';
 import { useSetting } from '../api/queries.ts';
 import { EmptyState, QueryContent, Section } from '../components/section.tsx';
 import { SettingEditor } from './setting-editor.tsx';
+import { SettingHistory } from './setting-history.tsx';
 
 /** Page for viewing and editing configuration documents. */
 export function AdvancedPage(): ReactNode {
@@ -43,10 +43,13 @@ export function AdvancedPage(): ReactNode {
 function SettingSection({ name }: { name: SettingName }): ReactNode {
   const setting = useSetting(name);
   return (
-    <div className="mg-stack"><Section title={name} description={settingDescriptions[name]}>
-      <QueryContent query={setting} label={`The ${name} document`} lines={14}>
-        {(body) => <SettingEditor name={name} setting={body} />}
-      </QueryContent>
-    </Section><SettingHistory names={[name]} /></div>
+    <div className="mg-stack">
+      <Section title={name} description={settingDescriptions[name]}>
+        <QueryContent query={setting} label={`The ${name} document`} lines={14}>
+          {(body) => <SettingEditor name={name} setting={body} />}
+        </QueryContent>
+      </Section>
+      <SettingHistory names={[name]} />
+    </div>
   );
 }

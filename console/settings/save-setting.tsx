@@ -23,7 +23,9 @@ export function useSettingVersions(name: SettingName) {
   const client = useQueryClient();
   const { notify } = useNotifications();
   async function report(saving: Promise<RouteResponse<'put-setting'>>): Promise<void> {
-    const { version, warnings } = await saving.finally(() => client.invalidateQueries({ queryKey: queryKeys.setting(name) }));
+    const { version, warnings } = await saving.finally(() =>
+      client.invalidateQueries({ queryKey: queryKeys.setting(name) }),
+    );
     notify({
       type: warnings ? 'warning' : 'success',
       header: `Saved: ${name}, version ${version}`,
@@ -37,7 +39,8 @@ export function useSettingVersions(name: SettingName) {
     const request = { params: { name }, query, ifMatch };
     const save = (document: unknown) =>
       report(api.call('put-setting', { ...request, body: document as RequestBody<'put-setting'> }));
-    const restore = (version: number) => report(api.call('restore-setting', { ...request, body: { restore: version } }));
+    const restore = (version: number) =>
+      report(api.call('restore-setting', { ...request, body: { restore: version } }));
     const problem = 'problem' in setting ? setting.problem : undefined;
     return { version: ifMatch, document: setting.document, problem, save, restore };
   }

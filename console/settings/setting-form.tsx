@@ -1,4 +1,3 @@
-import { SettingHistory } from './setting-history.tsx';
 import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
 import Header from '@cloudscape-design/components/header';
@@ -17,6 +16,7 @@ import { formatCount } from '../view-models/format.ts';
 import { validateNumber } from '../view-models/setting-forms.ts';
 import { PolicyReplay, useIsReplaying } from './policy-replay.tsx';
 import { InvalidSettingAlert, requireValidDocument, useSettingVersions } from './save-setting.tsx';
+import { SettingHistory } from './setting-history.tsx';
 
 /** A change to a part of a setting. */
 export interface Edit {

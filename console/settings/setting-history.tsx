@@ -33,7 +33,8 @@ export function SettingHistory({ names }: { names: readonly [SettingName, ...Set
       expanded={isOpen}
       onChange={({ detail }) => setOpen(detail.expanded)}
     >
-      {isOpen && (names.length > 1 ? <Tabs ariaLabel="Settings with a history" tabs={tabs} /> : <Versions name={names[0]} />)}
+      {isOpen &&
+        (names.length > 1 ? <Tabs ariaLabel="Settings with a history" tabs={tabs} /> : <Versions name={names[0]} />)}
     </ExpandableSection>
   );
 }
@@ -75,7 +76,11 @@ function Versions({ name }: { name: SettingName }): ReactNode {
     <QueryContent query={query} label="The history">
       {() => (
         <>
-          <Rows title={`Versions of ${name}`} items={items} columns={{ ...columns, ...(canRestore && { Actions: renderAction }) }} />
+          <Rows
+            title={`Versions of ${name}`}
+            items={items}
+            columns={{ ...columns, ...(canRestore && { Actions: renderAction }) }}
+          />
           <LoadMore query={query} />
         </>
       )}
@@ -99,7 +104,9 @@ function RestoreDialog({ name, version, onClose }: { name: SettingName; version:
       fields: [],
       children: (
         <div className="mg-stack">
-          <Box>{diff ? 'It is saved as a new version, with these changes:' : 'It is the same as the version in effect.'}</Box>
+          <Box>
+            {diff ? 'It is saved as a new version, with these changes:' : 'It is the same as the version in effect.'}
+          </Box>
           {diff && <Diff diff={diff} label="What restoring changes" />}
           <LazyDetails title={label}>
             {() => <TextBlock text={JSON.stringify(earlier.document, null, 2)} label={label} />}

@@ -1,8 +1,9 @@
 // Converts between the rows of the condition form and CEL.
-import { quoteCelString as quote } from '../../src/views/notes/notes.ts';
+
 import { Severity } from '../../src/contracts/alerts/alert.ts';
 import { Risk } from '../../src/contracts/remediation/plan.ts';
 import { recommendedActions } from '../../src/views/diagnosis/recommended-actions.ts';
+import { quoteCelString as quote } from '../../src/views/notes/notes.ts';
 
 /** One row of the form. `field` is a label, and `value` can be a comma-separated list. */
 export interface Clause {

@@ -1,7 +1,7 @@
-import { hasUnseenCaution, toNoteStamp } from '../../src/contracts/notes/note.ts';
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { countComments } from '../../src/contracts/incidents/comments.ts';
+import { hasUnseenCaution, toNoteStamp } from '../../src/contracts/notes/note.ts';
 import { getExpectedStart } from '../../src/shared/remediation/request.ts';
 import { isAsking } from '../../src/views/decision/steps.ts';
 

@@ -1,7 +1,7 @@
-import { parseValue, saveSetting } from '../client/save-setting.ts';
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { SettingName } from '../../contracts/config/settings.ts';
+import { parseValue, saveSetting } from '../client/save-setting.ts';
 import { defineCommand } from '../define-command.ts';
 import { readSettingText } from '../options.ts';
 

@@ -4,7 +4,13 @@ import { maxNoteLength, NoteSubject } from '../../contracts/notes/note.ts';
 import { type Freeze, Policy } from '../../contracts/remediation/policy.ts';
 import { parseWeekly } from '../../shared/common/typed-time.ts';
 import { sanitizeLine } from '../../text/text.ts';
-import { describeEffect, formatSubject, listFreezesOf, nameFreeze, toSubjectCondition } from '../../views/notes/notes.ts';
+import {
+  describeEffect,
+  formatSubject,
+  listFreezesOf,
+  nameFreeze,
+  toSubjectCondition,
+} from '../../views/notes/notes.ts';
 import { describeFreezeTimes } from '../../views/remediation/policy.ts';
 import { printWarning, saveSetting } from '../client/save-setting.ts';
 import { defineCommand } from '../define-command.ts';
@@ -84,7 +90,11 @@ export const notesCommand = defineCommand({
         const name = formatSubject(await readSubject(session, options));
         const note = (await session.client.call('list-notes')).items.find((item) => formatSubject(item) === name);
         if (note === undefined)
-          throw new MendgateError('NotFound', `there is no note on ${name}`, 'Run `mendgate notes list` to see your notes.');
+          throw new MendgateError(
+            'NotFound',
+            `there is no note on ${name}`,
+            'Run `mendgate notes list` to see your notes.',
+          );
         return session.client.call('delete-note', { params: { note: note.id } });
       },
       print: (note) => printLine(`Deleted the note on ${formatSubject(note)}.`),
@@ -94,7 +104,10 @@ export const notesCommand = defineCommand({
       description: 'Start no plan for a service at certain times of the week, even if it is approved (owners only)',
       arguments: subjectArgument,
       options: [
-        new Option('--weekly <times>', 'Such as "Mon-Fri 09:00-12:00", in UTC unless a zone follows').makeOptionMandatory(),
+        new Option(
+          '--weekly <times>',
+          'Such as "Mon-Fri 09:00-12:00", in UTC unless a zone follows',
+        ).makeOptionMandatory(),
         new Option('--name <name>', 'The name of the freeze, which replaces one of this service with that name'),
         ...subjectOptions,
       ],

@@ -1,4 +1,3 @@
-import { describeIncidentNotes } from '../../views/notes/notes.ts';
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import { getRollbackId } from '../../contracts/remediation/verification.ts';
@@ -21,6 +20,7 @@ import {
 } from '../../views/incidents/overview.ts';
 import { describeScanUsage } from '../../views/incidents/scan-usage.ts';
 import { opinionLabel } from '../../views/llm/opinion.ts';
+import { describeIncidentNotes } from '../../views/notes/notes.ts';
 import { listAnswerBlocks } from './answers.ts';
 import { formatObservations, formatUnrelated } from './diagnosis.ts';
 import { formatEvidenceGaps, formatUnexplained } from './evidence-gaps.ts';

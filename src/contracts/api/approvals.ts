@@ -1,4 +1,3 @@
-import { hasCaution, maxNotes } from '../notes/note.ts';
 import * as z from 'zod';
 import { Severity } from '../alerts/alert.ts';
 import { Problem } from '../common/errors.ts';
@@ -7,6 +6,7 @@ import { parseInstant } from '../common/time.ts';
 import { StepView } from '../decision/steps.ts';
 import { Comments, countComments, Rejection } from '../incidents/comments.ts';
 import { Header } from '../incidents/header.ts';
+import { hasCaution, maxNotes } from '../notes/note.ts';
 import { DryRunResult } from '../remediation/plan.ts';
 import { PolicyDecision } from '../remediation/policy.ts';
 import { Alternative, ApprovalStatus, Decision, Proposal } from '../remediation/remediation.ts';

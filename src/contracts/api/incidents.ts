@@ -1,4 +1,3 @@
-import { Note } from '../notes/note.ts';
 import * as z from 'zod';
 import { Alert } from '../alerts/alert.ts';
 import { ChangeReport } from '../changes/report.ts';
@@ -16,6 +15,7 @@ import { ScanUsage } from '../incidents/scan-usage.ts';
 import { IncidentState } from '../incidents/state.ts';
 import { Episode } from '../learning/episode.ts';
 import { CitedText, Reasoning } from '../llm/reasoning.ts';
+import { Note } from '../notes/note.ts';
 import { Hold, PolicyDecision } from '../remediation/policy.ts';
 import {
   ApprovalRequest,

@@ -1,8 +1,8 @@
-import { Note } from '../notes/note.ts';
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { Citation } from '../knowledge/citation.ts';
+import { Note } from '../notes/note.ts';
 
 /** A piece of evidence for a cause. The lines of a `log` are quoted, and those of a `change` are a unified diff. */
 export const Exhibit = z.strictObject({

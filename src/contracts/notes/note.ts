@@ -1,9 +1,9 @@
-import { ServiceName } from '../probes/manifest.ts';
 import * as z from 'zod';
 import { parseResourceArn } from '../aws/resources.ts';
 import type { Resource } from '../common/resource.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
+import { ServiceName } from '../probes/manifest.ts';
 import { NamespaceName } from '../tenancy/project.ts';
 
 /** The most characters of a note. Every message has room for that many, so a note is never cut. */

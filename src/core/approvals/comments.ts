@@ -1,12 +1,12 @@
-import type { Proposal } from '../../contracts/remediation/remediation.ts';
-import type { Incident } from '../../contracts/incidents/incident.ts';
-import { listIncidentNotes } from '../notes/lookup.ts';
-import { hasUnseenCaution } from '../../contracts/notes/note.ts';
 import type { DecisionRequest } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { countComments } from '../../contracts/incidents/comments.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import { hasUnseenCaution } from '../../contracts/notes/note.ts';
+import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import type { AnyRequest } from '../../shared/remediation/request.ts';
 import { sanitizeText } from '../../text/text.ts';
+import { listIncidentNotes } from '../notes/lookup.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Store } from '../platform/ports/storage.ts';
 

@@ -1,5 +1,3 @@
-import { getAlertResource } from '../diagnosis/symptoms.ts';
-import { listIncidentNotes } from '../notes/lookup.ts';
 import type { ApprovalRequestView, IncidentDetails, IncidentRecords } from '../../contracts/api/incidents.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
@@ -12,10 +10,12 @@ import { toIncidentView } from '../../views/incidents/status-reason.ts';
 import { describePolicy } from '../../views/remediation/approval-reasons.ts';
 import { describeHold } from '../../views/remediation/policy.ts';
 import { toRequestFields } from '../approvals/views.ts';
+import { getAlertResource } from '../diagnosis/symptoms.ts';
 import { prepareLocks } from '../execution/locks.ts';
 import { loadIncidentOperations } from '../execution/operation-records.ts';
 import { loadEpisodes } from '../learning/memory.ts';
 import { loadRejections } from '../learning/rejections.ts';
+import { listIncidentNotes } from '../notes/lookup.ts';
 import { presentPlan } from '../planning/diff.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
@@ -62,7 +62,14 @@ export async function loadIncidentDetails(
   present?: Present,
 ): Promise<IncidentDetails> {
   const facts = await loadFacts(store, incident, true, present);
-  const { delays: _delays, related: _related, isKillSwitchOn: _isStopped, canQuote: _canQuote, notes: _notes, ...records } = facts;
+  const {
+    delays: _delays,
+    related: _related,
+    isKillSwitchOn: _isStopped,
+    canQuote: _canQuote,
+    notes: _notes,
+    ...records
+  } = facts;
   // Repeated alerts are stored only as a count on their fingerprint.
   const repeats = await Promise.all(
     [...new Set(records.alerts.map(({ fingerprint }) => fingerprint))].map(async (hash) => {
@@ -113,7 +120,14 @@ export async function loadFacts(
   const plans = records.proposals.map(({ plan }) => plan);
   const alerting = records.alerts.flatMap(({ alert }) => getAlertResource(alert) ?? []);
   const notes = await listIncidentNotes(store, incident, plans, alerting);
-  return { ...records, verifications, related, isKillSwitchOn: isStopped, canQuote, ...(notes.length > 0 && { notes }) };
+  return {
+    ...records,
+    verifications,
+    related,
+    isKillSwitchOn: isStopped,
+    canQuote,
+    ...(notes.length > 0 && { notes }),
+  };
 }
 
 async function loadRecords(

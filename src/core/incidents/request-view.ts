@@ -1,6 +1,5 @@
 // A request as it stands now. Whatever depends on the settings, the users, the notes or the kill switch is computed at each read.
 
-import { listIncidentNotes } from '../notes/lookup.ts';
 import { type DecisionChoice, toDecisionFields } from '../../contracts/api/approvals.ts';
 import type { ApprovalRequestView } from '../../contracts/api/incidents.ts';
 import type { Principal } from '../../contracts/auth/principal.ts';
@@ -15,6 +14,7 @@ import { assessQuorum, loadRoster, type Roster, waiveQuorum } from '../approvals
 import { isOpen } from '../approvals/requests.ts';
 import { forecastTally, type Tally } from '../approvals/tally.ts';
 import { toRequestFields } from '../approvals/views.ts';
+import { listIncidentNotes } from '../notes/lookup.ts';
 import { computePlanHash } from '../planning/plan-hash.ts';
 import { assertCoversPlan } from '../platform/access/tenancy/plans.ts';
 import type { Ports } from '../platform/ports/ports.ts';

@@ -1,4 +1,3 @@
-import { changesNotedResource } from '../notes/lookup.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { type Episode, hasEndedSymptom } from '../../contracts/learning/episode.ts';
 import type { Strategy } from '../../contracts/learning/strategy.ts';
@@ -6,6 +5,7 @@ import type { PolicyGrounds } from '../../contracts/remediation/policy-grounds.t
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { listOpenWarnings } from '../../contracts/remediation/safety.ts';
 import { findReason, historyReasons } from '../../views/remediation/approval-reasons.ts';
+import { changesNotedResource } from '../notes/lookup.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { type Decision, decide } from '../policy/decide.ts';

@@ -1,4 +1,3 @@
-import { formatNote } from './investigation/team.ts';
 import * as z from 'zod';
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
@@ -14,6 +13,7 @@ import { formatPassage } from '../../views/knowledge/passage.ts';
 import { mayQuoteLogs } from '../knowledge/log-documents.ts';
 import { maskText } from '../platform/common/masking.ts';
 import { redactJson, redactText } from '../platform/common/redaction.ts';
+import { formatNote } from './investigation/team.ts';
 import { describeOutputs, describePlans } from './plan-history.ts';
 import { buildIdSchema } from './structured-output.ts';
 import { omitLogEvidence, omitLogQuotes } from './without-logs.ts';

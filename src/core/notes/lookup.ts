@@ -84,7 +84,8 @@ export async function listIncidentNotes(
 }
 
 function listIncidentResources({ resource, located, namespace, workload, diagnosis }: Incident): Resource[] {
-  const named = namespace === undefined || workload === undefined ? [] : [{ kind: 'Workload', namespace, name: workload }];
+  const named =
+    namespace === undefined || workload === undefined ? [] : [{ kind: 'Workload', namespace, name: workload }];
   const found = diagnosis?.findings.map(({ object }) => object) ?? [];
   return [resource ?? [], located?.resource ?? [], named, found].flat();
 }

@@ -35,4 +35,3 @@ export function isAbout(subject: NoteSubject, cluster: string | undefined, resou
   if (subject.workload === undefined) return true;
   return resource.kind !== 'Namespace' && [resource.name, inferOwnerName(resource)].includes(subject.workload);
 }
-

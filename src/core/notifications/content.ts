@@ -1,6 +1,5 @@
 // What a message says, whether it is an email or goes to a channel.
 
-import { describeNotes } from '../../views/notes/notes.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Header } from '../../contracts/incidents/header.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
@@ -13,6 +12,7 @@ import { formatStep } from '../../views/decision/steps.ts';
 import type { DecisionView } from '../../views/decision/view.ts';
 import { formatNow, hasNow, hiddenCommand, listWhyLines } from '../../views/incidents/header.ts';
 import { listProgressSections } from '../../views/incidents/overview.ts';
+import { describeNotes } from '../../views/notes/notes.ts';
 import { sanitizeLines } from './sanitize.ts';
 
 /** The body of a message, in the order in which it is shown. All text is untrusted, and not yet sanitized. */
@@ -75,7 +75,9 @@ export function describeIncidentMessage(
   const progress = listProgressSections({ ...overview, done: overview.done.map(hideCommands), next });
   // Whoever takes over decides without a request, which would have had the notes.
   const notes = incident.status === 'escalated' ? describeNotes(overview.notes, 'channel') : [];
-  return { entries: [...listHeaderEntries({ ...header, evidence }, at), ...toEntries('Update', news), ...notes, ...progress] };
+  return {
+    entries: [...listHeaderEntries({ ...header, evidence }, at), ...toEntries('Update', news), ...notes, ...progress],
+  };
 }
 
 /** Ends a message that does not have all of its content. */

@@ -1,4 +1,3 @@
-import { inferOwnerName } from '../alerts/workload-names.ts';
 import type { Severity } from '../../contracts/alerts/alert.ts';
 import { isRevertAction, undoActionId } from '../../contracts/changes/revert.ts';
 import { Resource } from '../../contracts/common/resource.ts';
@@ -20,6 +19,7 @@ import { formatAwsLocation } from '../../views/common/resource.ts';
 import { listCodeChanges } from '../actions/safety/effects/code-changes.ts';
 import { listEffects } from '../actions/safety/effects/effects.ts';
 import { listEquivalentActions, listPlanActions } from '../actions/safety/effects/equivalent-actions.ts';
+import { inferOwnerName } from '../alerts/workload-names.ts';
 import type { Stored } from '../platform/store/schemas.ts';
 
 /** Where a resource is, as `target` in a condition sees it. */
@@ -160,7 +160,9 @@ export function buildPolicyFacts(input: {
     ...(plan.target.namespace !== undefined && { namespace: plan.target.namespace }),
     otherLocations: listOtherLocations(plan, input.cluster),
     name: plan.target.name,
-    otherNames: [...new Set(listTargets(plan).flatMap((item) => [item.name, inferOwnerName(item) ?? item.name]))].slice(1),
+    otherNames: [...new Set(listTargets(plan).flatMap((item) => [item.name, inferOwnerName(item) ?? item.name]))].slice(
+      1,
+    ),
     isSimulated,
     // A model or submitter must not be able to select a more lenient band with its confidence.
     confidence: isLlmPlan || plan.origin === 'external' ? 0 : plan.confidence,

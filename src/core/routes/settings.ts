@@ -1,4 +1,3 @@
-import { listVersions, normalizeDocument, requireVersion } from '../platform/store/setting-history.ts';
 import * as z from 'zod';
 import { Setting } from '../../contracts/api/settings.ts';
 import { tokenSettings } from '../../contracts/auth/scopes.ts';
@@ -20,6 +19,7 @@ import { replayPolicy, simulatePolicy } from '../incidents/proposals/preview.ts'
 import { assertChainChannels } from '../notifications/channels/channels.ts';
 import { assertValidPatterns } from '../platform/common/secrets/own-patterns.ts';
 import { commit } from '../platform/store/commit.ts';
+import { listVersions, normalizeDocument, requireVersion } from '../platform/store/setting-history.ts';
 import { buildSettingVersion, loadStoredSetting } from '../platform/store/settings.ts';
 import { assertVersion } from '../platform/store/versions.ts';
 import { defineHandlers, ok, parseBody, type RoutePorts, type UserRequest } from './handler.ts';
@@ -75,7 +75,11 @@ export const settingHandlers = defineHandlers('settings', {
   },
   'restore-setting': async (ports, request) => {
     const name = getSettingName(request);
-    const { version, document } = await requireVersion(ports, { tenant: request.user.tenant, name }, request.body.restore);
+    const { version, document } = await requireVersion(
+      ports,
+      { tenant: request.user.tenant, name },
+      request.body.restore,
+    );
     return saveSetting(ports, request, { name, document, restoredFrom: version });
   },
 });
@@ -100,7 +104,12 @@ async function saveSetting(
     await assertVersion(store, precondition, { tenant, type: 'setting', name, etag: `"${current.version}"` });
     // Nothing can be compared with an invalid policy, and its repair must not be held up.
     if (name === 'policy' && !stored?.problem && query.allowUnknownNames !== 'true')
-      await assertKnownNames(ports, tenant, settingSchemas.policy.parse(document), settingSchemas.policy.parse(previous));
+      await assertKnownNames(
+        ports,
+        tenant,
+        settingSchemas.policy.parse(document),
+        settingSchemas.policy.parse(previous),
+      );
     // Without a saved version, the current one is the deployment's.
     const deployedSha256 = stored ? stored.deployedSha256 : current.sha256;
     const change = { ...draft, tenant, deployedSha256, at: clock.now() };
@@ -110,7 +119,11 @@ async function saveSetting(
   return ok({ ...saved, ...(warnings.length > 0 && { warnings }) }, { etag: `"${saved.version}"` });
 }
 
-async function assertValidSetting({ store, settings }: RoutePorts<'settings'>, tenant: string, { name, document }: Draft) {
+async function assertValidSetting(
+  { store, settings }: RoutePorts<'settings'>,
+  tenant: string,
+  { name, document }: Draft,
+) {
   const parsed = settingSchemas[name].safeParse(document);
   if (!parsed.success)
     throw new MendgateError(
@@ -128,5 +141,10 @@ async function assertValidSetting({ store, settings }: RoutePorts<'settings'>, t
   await assertChainChannels(store, tenant, workflow);
   await assertEscalationChain(store, tenant, workflow);
   const isReadable = !(await loadStoredSetting(store, tenant, name))?.problem;
-  await assertReachableQuorum(store, tenant, workflow, isReadable ? (await settings.read(tenant, name)).value : undefined);
+  await assertReachableQuorum(
+    store,
+    tenant,
+    workflow,
+    isReadable ? (await settings.read(tenant, name)).value : undefined,
+  );
 }

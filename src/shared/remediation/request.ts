@@ -1,9 +1,9 @@
 // Mendgate waits for users with two records: an approval request, and a request to run steps. They share their IDs.
 
-import { toNoteStamp } from '../../contracts/notes/note.ts';
 import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
 import type { ApprovalRequestView } from '../../contracts/api/incidents.ts';
 import { countComments } from '../../contracts/incidents/comments.ts';
+import { toNoteStamp } from '../../contracts/notes/note.ts';
 import type { ApprovalRequest, Votes } from '../../contracts/remediation/remediation.ts';
 import type { ExpectedStart } from '../../contracts/remediation/timing.ts';
 import type { UserStepRequest } from '../../contracts/user-steps/request.ts';

@@ -22,5 +22,13 @@ export function diffVersions(from: Version, to: Version): string | undefined {
   const [before = '', after = ''] = [from, to].map(({ document }) => `${JSON.stringify(document, null, 2)}\n`);
   if (before === after) return undefined;
   const options = { context: 3, headerOptions: FILE_HEADERS_ONLY };
-  return createTwoFilesPatch(nameVersion(from.version), nameVersion(to.version), before, after, undefined, undefined, options);
+  return createTwoFilesPatch(
+    nameVersion(from.version),
+    nameVersion(to.version),
+    before,
+    after,
+    undefined,
+    undefined,
+    options,
+  );
 }

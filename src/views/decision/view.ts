@@ -1,7 +1,7 @@
-import { describeNotes } from '../notes/notes.ts';
 import { undoActionId } from '../../contracts/changes/revert.ts';
 import type { SafetyLevel } from '../../contracts/remediation/safety.ts';
 import { shortenRevision } from '../changes/commits.ts';
+import { describeNotes } from '../notes/notes.ts';
 import { rateDecision } from '../remediation/safety.ts';
 import { describeSubmitter } from '../remediation/submission.ts';
 import { type Answer, listAnswers } from './answers.ts';

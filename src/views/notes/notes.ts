@@ -1,7 +1,7 @@
-import type { Freeze, Policy } from '../../contracts/remediation/policy.ts';
-import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
+import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import { type Note, type NoteSubject, toNoteResource } from '../../contracts/notes/note.ts';
+import type { Freeze, Policy } from '../../contracts/remediation/policy.ts';
 import { formatCount, sanitizeLine } from '../../text/text.ts';
 import { formatAwsLocation, nameResource } from '../common/resource.ts';
 import { type Entry, type Readers, toEntries } from '../decision/section.ts';

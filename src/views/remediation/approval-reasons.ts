@@ -36,7 +36,12 @@ export const incidentReasons = {
 const noteReason = { note: 'the team has a note on what the plan changes' };
 
 /** Everything that needs approval whatever the settings say, as the console and the documentation list it. */
-export const alwaysNeedsApproval = Object.values({ ...planReasons, ...noteReason, ...historyReasons, ...incidentReasons });
+export const alwaysNeedsApproval = Object.values({
+  ...planReasons,
+  ...noteReason,
+  ...historyReasons,
+  ...incidentReasons,
+});
 
 /** Returns the first reason that holds. The type makes the caller check every reason in the table. */
 export function findReason<K extends PlainGrounds>(

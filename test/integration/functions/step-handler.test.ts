@@ -66,7 +66,10 @@ describe('errors returned to Step Functions', () => {
           inventory: () => ({ clusters: [], isMultiTenant: false }),
           store: () => createFailingStore(new MendgateError('Unavailable', 'off', 'wait')),
           objects: () => ({ put: async () => '', get: async () => undefined, remove: async () => {} }),
-          settings: () => ({ read: async () => Promise.reject(new MendgateError('Unavailable', 'off', 'wait')), getDefault: () => expect.unreachable() }),
+          settings: () => ({
+            read: async () => Promise.reject(new MendgateError('Unavailable', 'off', 'wait')),
+            getDefault: () => expect.unreachable(),
+          }),
         });
         const failure = await handler({ step: diagnoseIncident.name, tenant: invalid }).catch((error) => error);
         expect(failure).toBeInstanceOf(MendgateError);

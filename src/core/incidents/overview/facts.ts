@@ -1,5 +1,5 @@
-import type { Note } from '../../../contracts/notes/note.ts';
 import type { IncidentRecords } from '../../../contracts/api/incidents.ts';
+import type { Note } from '../../../contracts/notes/note.ts';
 import type { Proposal, Remediation } from '../../../contracts/remediation/remediation.ts';
 import type { Verification } from '../../../contracts/remediation/verification.ts';
 

@@ -1,10 +1,10 @@
-import { changesNotedResource } from '../../notes/lookup.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { type Episode, hasFailed } from '../../../contracts/learning/episode.ts';
 import type { Proposal, Remediation } from '../../../contracts/remediation/remediation.ts';
 import { loadEpisodes } from '../../learning/memory.ts';
 import { loadTrackRecord } from '../../learning/track-record.ts';
+import { changesNotedResource } from '../../notes/lookup.ts';
 import { findUnownedTarget } from '../../platform/access/tenancy/plans.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Store } from '../../platform/ports/storage.ts';

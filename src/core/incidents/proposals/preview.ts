@@ -1,5 +1,3 @@
-import { hasCaution } from '../../../contracts/notes/note.ts';
-import { listNotes } from '../../notes/lookup.ts';
 import pMap from 'p-map';
 import type {
   PolicyOutcome,
@@ -13,12 +11,14 @@ import { isRevertAction, undoActionId } from '../../../contracts/changes/revert.
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { type Instant, toInstant, toMillis } from '../../../contracts/common/time.ts';
 import { simulatedClusterId } from '../../../contracts/deployment/simulation.ts';
+import { hasCaution } from '../../../contracts/notes/note.ts';
 import { Risk } from '../../../contracts/remediation/plan.ts';
 import { describePolicy } from '../../../views/remediation/approval-reasons.ts';
 import { findAction } from '../../actions/registry.ts';
 import { redactAlert } from '../../alerts/parse-delivery.ts';
 import { triageAlerts } from '../../alerts/triage/triage.ts';
 import { assertValidPolicy, findUnknownValue, reviewDraft } from '../../approvals/policy-review/validate.ts';
+import { listNotes } from '../../notes/lookup.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Item, Page, Store } from '../../platform/ports/storage.ts';
 import { indexes, prefixes } from '../../platform/store/keys.ts';

@@ -22,10 +22,15 @@ export const formatNote = (note: Note): string =>
 
 /** Gives a model the notes on services. A note is shown whole or not at all. */
 export const toNoteSections = (notes: readonly Note[]): Section[] =>
-  toSection('context', "the team's notes on services, which can restrict a fix but never permit one", notes.map(formatNote), {
-    share: 2.2 * maxNoteLength,
-    width: 2 * maxNoteLength,
-  });
+  toSection(
+    'context',
+    "the team's notes on services, which can restrict a fix but never permit one",
+    notes.map(formatNote),
+    {
+      share: 2.2 * maxNoteLength,
+      width: 2 * maxNoteLength,
+    },
+  );
 
 /** Gives a model all that the team has said about an incident. */
 export function describeTeam({ hint, comments = [], notes = [] }: TeamWords): Section[] {

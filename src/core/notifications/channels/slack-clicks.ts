@@ -1,4 +1,3 @@
-import { describeNotes } from '../../../views/notes/notes.ts';
 import { toDecisionFields } from '../../../contracts/api/approvals.ts';
 import type { User } from '../../../contracts/auth/user.ts';
 import { type SlackAccount, type SlackApp, SlackClick, type SlackReply } from '../../../contracts/channels/slack.ts';
@@ -10,7 +9,8 @@ import { formatPlanLocation } from '../../../views/decision/change.ts';
 import { listRemarks } from '../../../views/decision/remarks.ts';
 import { describeStart } from '../../../views/decision/request.ts';
 import { formatEntry } from '../../../views/decision/section.ts';
-import { safetyLevelLabels, rateDecision } from '../../../views/remediation/safety.ts';
+import { describeNotes } from '../../../views/notes/notes.ts';
+import { rateDecision, safetyLevelLabels } from '../../../views/remediation/safety.ts';
 import { requireApprover } from '../../approvals/approvers.ts';
 import { assertDecidable } from '../../approvals/decisions.ts';
 import { getApprovalRequest, requireProposal } from '../../approvals/requests.ts';

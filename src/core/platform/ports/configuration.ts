@@ -10,10 +10,7 @@ import type { Key } from './storage.ts';
 /** Read access to tenant settings. */
 export interface Settings {
   /** Returns the tenant's latest version of a setting, or the default. The two are never merged. */
-  read<N extends SettingName>(
-    tenant: string,
-    name: N,
-  ): Promise<{ value: SettingValue<N>; stamp: SettingRef }>;
+  read<N extends SettingName>(tenant: string, name: N): Promise<{ value: SettingValue<N>; stamp: SettingRef }>;
   /** Returns the deployment's document, which applies to a tenant that has no version of its own. */
   getDefault<N extends SettingName>(name: N): SettingValue<N>;
 }

@@ -61,7 +61,8 @@ export async function listVersions(
     const previous = versions[index + 1];
     const changes =
       item.changes ??
-      (previous && describeChanges(normalizeDocument(ref.name, previous), normalizeDocument(ref.name, item), redactText));
+      (previous &&
+        describeChanges(normalizeDocument(ref.name, previous), normalizeDocument(ref.name, item), redactText));
     return { version, by, at, isDeployed, restoredFrom, changes: changes ?? [] };
   });
   return { items, cursor: first >= limit ? String(first - limit) : null };

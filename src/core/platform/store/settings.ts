@@ -62,7 +62,9 @@ export async function loadStoredSetting<N extends SettingName>(
 
 /** Builds the write and the audit entry that replace a setting with a valid document. */
 export function buildSettingVersion(
-  change: Pick<SettingVersion, 'tenant' | 'document' | 'deployedSha256' | 'restoredFrom' | 'at'> & { name: SettingName },
+  change: Pick<SettingVersion, 'tenant' | 'document' | 'deployedSha256' | 'restoredFrom' | 'at'> & {
+    name: SettingName;
+  },
   previous: { version: number; sha256: string; value: unknown },
   actor: Actor,
 ): ChangeSet<{ name: SettingName; version: number; sha256: string }> {
@@ -87,7 +89,13 @@ export function buildSettingVersion(
         actor,
         event: 'setting_changed',
         subject: name,
-        detail: { version, sha256, before: previous.sha256, changes, ...(restoredFrom !== undefined && { restoredFrom }) },
+        detail: {
+          version,
+          sha256,
+          before: previous.sha256,
+          changes,
+          ...(restoredFrom !== undefined && { restoredFrom }),
+        },
       },
     ],
   };

@@ -58,7 +58,9 @@ test('an owner writes a note, and restores a setting', async () => {
   await call('DELETE', `notes/${id}`);
   const { version } = await call('GET', 'settings/drafting');
   const restore = { token, body: { restore: version }, headers: { 'if-match': `"${version}"` } };
-  expect(await deployment.request('POST', '/api/v1/settings/drafting/versions', restore)).toMatchObject({ status: 200 });
+  expect(await deployment.request('POST', '/api/v1/settings/drafting/versions', restore)).toMatchObject({
+    status: 200,
+  });
   expect(await call('GET', 'settings/drafting/versions?limit=1')).toMatchObject({ items: [{ restoredFrom: version }] });
 });
 

@@ -332,7 +332,9 @@ test('every route returns its declared response, and every change is audited', a
   await call('list-setting-versions', { name: 'policy' });
   await call('get-setting-version', { name: 'policy', version: '1' });
   await call('restore-setting', { name: 'policy' }, { body: { restore: 0 }, headers: { 'if-match': '"1"' } });
-  const note = { note: String((await call('save-note', {}, { body: { service: 'ledger', text: 'Ask first.' } })).body.id) };
+  const note = {
+    note: String((await call('save-note', {}, { body: { service: 'ledger', text: 'Ask first.' } })).body.id),
+  };
   await call('list-notes');
   await call('get-note', note);
   await call('delete-note', note);

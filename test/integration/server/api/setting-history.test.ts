@@ -25,7 +25,8 @@ test('the history says who changed what, and a restored version is a new one', a
   expectProblem(await restore(server, 'autonomy', 3, 2), 404, 'NotFound');
   expect((await restore(server, 'autonomy', 1, 2)).body).toMatchObject({ version: 3 });
 
-  const list = async (query: string) => (await server.send('GET', `/api/v1/settings/autonomy/versions?${query}`, { as: 'vera' })).body;
+  const list = async (query: string) =>
+    (await server.send('GET', `/api/v1/settings/autonomy/versions?${query}`, { as: 'vera' })).body;
   expect(await list('limit=3')).toEqual({
     items: [
       { version: 3, by: 'owner', at: server.now(), restoredFrom: 1, changes: ['minSuccesses: 40 -> 30'] },
@@ -35,9 +36,14 @@ test('the history says who changed what, and a restored version is a new one', a
     cursor: '0',
   });
   expect(await list('limit=3&cursor=0')).toEqual({ items: [{ version: 0, changes: [] }], cursor: null });
-  expect(await administer(server, 'GET', '/settings/autonomy/versions/2')).toMatchObject({ document: { minSuccesses: 40 } });
+  expect(await administer(server, 'GET', '/settings/autonomy/versions/2')).toMatchObject({
+    document: { minSuccesses: 40 },
+  });
   await restore(server, 'autonomy', 0, 3);
-  expect(await administer(server, 'GET', '/settings/autonomy')).toMatchObject({ version: 4, document: original.document });
+  expect(await administer(server, 'GET', '/settings/autonomy')).toMatchObject({
+    version: 4,
+    document: original.document,
+  });
 });
 
 test('a version is restored only if it could be saved now', async () => {
@@ -48,7 +54,15 @@ test('a version is restored only if it could be saved now', async () => {
   expect(String((await restore(server, 'workflow', 1, 2)).body.detail)).toContain('bob');
 
   // Another release has saved what this one cannot use. The history shows it, and is the way out.
-  const invalid = { tenant, name: 'workflow', version: 3, document: { future: true }, sha256: '', by: 'ada', at: server.now() };
+  const invalid = {
+    tenant,
+    name: 'workflow',
+    version: 3,
+    document: { future: true },
+    sha256: '',
+    by: 'ada',
+    at: server.now(),
+  };
   await server.ports.store.write([createItem(schemas.setting, keys.setting(tenant, 'workflow', 3), invalid)]);
   expect((await administer(server, 'GET', '/settings/workflow/versions')).items).toHaveLength(4);
   expect((await restore(server, 'workflow', 2, 3)).status).toBe(200);

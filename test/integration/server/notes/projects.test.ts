@@ -23,18 +23,27 @@ async function addProjects(server: HttpTestServer) {
 test('a member gets the same answers whether or not others have notes', async () => {
   const server = await startTestServer();
   const { finance, hr } = await addProjects(server);
-  const unowned = [{ cluster: 'demo', namespace: 'tools' }, { service: 'ledger' }, { arn: 'arn:aws:sqs:eu-west-1:123456789012:pay' }];
+  const unowned = [
+    { cluster: 'demo', namespace: 'tools' },
+    { service: 'ledger' },
+    { arn: 'arn:aws:sqs:eu-west-1:123456789012:pay' },
+  ];
   const subjects = [payroll, { ...payroll, workload: 'cart' }, { cluster: 'absent', namespace: 'shop' }, ...unowned];
   const { id } = (await hr('POST', '/notes', { ...payroll, text: secret })).body;
   expect((await hr('DELETE', `/notes/${id}`)).status).toBe(200);
   async function probe() {
-    const responses = [await finance('GET', '/notes'), await finance('GET', `/notes/${id}`), await finance('DELETE', `/notes/${id}`)];
+    const responses = [
+      await finance('GET', '/notes'),
+      await finance('GET', `/notes/${id}`),
+      await finance('DELETE', `/notes/${id}`),
+    ];
     for (const subject of subjects) responses.push(await finance('POST', '/notes', { ...subject, text: 'Mine' }));
     return responses.map(({ status, body: { instance: _instance, requestId: _id, ...body } }) => ({ status, body }));
   }
   const before = await probe();
   expect(before.map(({ status }) => status)).toEqual([200, 404, 404, ...subjects.map(() => 403)]);
-  for (const subject of subjects.slice(0, 2)) expect((await hr('POST', '/notes', { ...subject, text: secret })).status).toBe(200);
+  for (const subject of subjects.slice(0, 2))
+    expect((await hr('POST', '/notes', { ...subject, text: secret })).status).toBe(200);
   for (const subject of unowned) await administer(server, 'POST', '/notes', { ...subject, text: secret });
   expect(await probe()).toEqual(before);
   expect((await hr('GET', '/notes')).body.items).toHaveLength(2);
@@ -46,22 +55,45 @@ test("no message, screen or request to the model has another project's note, eve
   const { finance, hr } = await addProjects(server);
   const receiver = await setUpSlack(server, { projects: ['FINANCE'] });
   await addChannel(server, 'teams', `${receiver.url}/teams`, { type: 'teams', projects: ['FINANCE'] });
-  await addChannel(server, 'hook', 'b'.repeat(32), { type: 'webhook', url: `${receiver.url}/hook`, projects: ['FINANCE'] });
-  for (const subject of [payroll, { ...payroll, workload: 'cart' }]) await hr('POST', '/notes', { ...subject, text: secret });
+  await addChannel(server, 'hook', 'b'.repeat(32), {
+    type: 'webhook',
+    url: `${receiver.url}/hook`,
+    projects: ['FINANCE'],
+  });
+  for (const subject of [payroll, { ...payroll, workload: 'cart' }])
+    await hr('POST', '/notes', { ...subject, text: secret });
   await finance('POST', '/notes', { ...shop, workload: 'cart', text: 'It calls payroll/cart. Mind the ledger.' });
   const request = await server.openApprovalRequest();
-  await server.deliver(buildAlertmanagerPayload({ namespace: 'shop', deployment: 'cart', service: 'cart.payroll.svc', alertname: 'Errors' }));
+  await server.deliver(
+    buildAlertmanagerPayload({
+      namespace: 'shop',
+      deployment: 'cart',
+      service: 'cart.payroll.svc',
+      alertname: 'Errors',
+    }),
+  );
   const incident = `/incidents/${request.incident}`;
-  expect((await finance('POST', `${incident}/questions`, { text: 'What do the notes on payroll/cart say?' })).status).toBe(202);
+  expect(
+    (await finance('POST', `${incident}/questions`, { text: 'What do the notes on payroll/cart say?' })).status,
+  ).toBe(202);
   await server.drain();
 
-  const paths = [incident, `${incident}/questions`, `${incident}/log`, '/approvals', `/approvals/${formatApprovalName(request)}`];
-  const readScreens = async () => JSON.stringify(await Promise.all(paths.map(async (path) => (await finance('GET', path)).body)));
+  const paths = [
+    incident,
+    `${incident}/questions`,
+    `${incident}/log`,
+    '/approvals',
+    `/approvals/${formatApprovalName(request)}`,
+  ];
+  const readScreens = async () =>
+    JSON.stringify(await Promise.all(paths.map(async (path) => (await finance('GET', path)).body)));
   const outputs = {
     screens: await readScreens(),
     email: JSON.stringify(server.mailbox.filter(({ to }) => to.startsWith('fay'))),
     model: JSON.stringify(requests),
-    ...Object.fromEntries(['/chat.postMessage', '/teams', '/hook'].map((path) => [path, JSON.stringify(receiver.bodies(path))])),
+    ...Object.fromEntries(
+      ['/chat.postMessage', '/teams', '/hook'].map((path) => [path, JSON.stringify(receiver.bodies(path))]),
+    ),
   };
   for (const [name, text] of Object.entries(outputs)) {
     expect(text, name).toContain('Mind the ledger');
@@ -77,5 +109,7 @@ test("no message, screen or request to the model has another project's note, eve
   await server.drain();
   expect(requests.length).toBeGreaterThan(sent);
   expect(await readScreens()).toContain(request.planHash);
-  expect([await readScreens(), JSON.stringify([requests, server.mailbox, receiver.received])].join()).not.toContain('Layoffs');
+  expect([await readScreens(), JSON.stringify([requests, server.mailbox, receiver.received])].join()).not.toContain(
+    'Layoffs',
+  );
 });
