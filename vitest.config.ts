@@ -79,7 +79,8 @@ const endToEnd = [
   project('e2e/cli', { ...sharedWorkers, maxWorkers: availableParallelism() + 1 }),
   project('e2e/cluster', { retry, maxWorkers: 2, maxConcurrency: 2, testTimeout: 3 * minutes }),
   project('e2e/connectors', { retry, maxWorkers: 2 }),
-  project('e2e/faults', { testTimeout: 20 * minutes }),
+  // Each file starts Prometheus on the same port.
+  project('e2e/faults', { maxWorkers: 1, testTimeout: 20 * minutes }),
   project('e2e/load', { maxWorkers: 1, testTimeout: 60 * minutes }),
   project('e2e/localstack', { maxWorkers: 1, testTimeout: 20 * minutes }),
   project('e2e/ministack', { retry, maxWorkers: 1, exclude: ['**/deployed/**'] }),

@@ -62,7 +62,7 @@ function renderCliReference(program: Command): string {
     const commandOptions = options(command);
     return `## ${path}\n\n${usage}: ${command.description()}\n${commandOptions.length > 0 ? `\n${renderTable(['Option', 'Description'], commandOptions)}\n` : ''}`;
   });
-  return `# CLI reference\n\n${generatedNotice}\n\n${program.description()}\n\nExit codes: 0 success, 1 findings reported or request refused, 2 usage error, 3 a dependency failed.\n\n${renderTable(['Global option', 'Description'], options(program))}\n\n${sections.join('\n')}`;
+  return `# CLI reference\n\n${generatedNotice}\n\n${program.description()}\n\nExit codes: 0 success, 1 findings reported or request refused, 2 usage error, 3 a dependency failed. The command [deployments wait](#deployments-wait) has two more.\n\n${renderTable(['Global option', 'Description'], options(program))}\n\n${sections.join('\n')}`;
 }
 
 function renderMetricsReference(): string {

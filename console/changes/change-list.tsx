@@ -15,6 +15,7 @@ import { Section } from '../components/section.tsx';
 import { InlineText, Message, Sentence } from '../components/untrusted-text.tsx';
 import { formatTimestamp, pluralize } from '../view-models/format.ts';
 import { toDisplayText } from '../view-models/text.ts';
+import { ReleaseVerdicts } from './release-verdict.tsx';
 
 /** Shows what changed before an incident was diagnosed, and links to what has changed until now. */
 export function ChangesSection({
@@ -107,7 +108,7 @@ const Commits = ({ range }: { range: CommitRange }): ReactNode => (
   </div>
 );
 
-function ChangeItem({ change }: { change: ChangeView }): ReactNode {
+function ChangeItem({ change: { verdicts = [], ...change } }: { change: ChangeView }): ReactNode {
   const { object, message, fields, omittedFields, isInFinding } = change;
   const facts = [formatChangeTime(change), ...listChangeFacts(change), ...(isInFinding ? [inFindingLabel] : [])];
   return (
@@ -120,6 +121,7 @@ function ChangeItem({ change }: { change: ChangeView }): ReactNode {
           <Sentence text={facts.join(' · ')} maxLength={600} />
         </Box>
       </div>
+      <ReleaseVerdicts verdicts={verdicts} />
       {fields.length === 0 && <InlineText text={message} maxLength={500} />}
       {fields.map(renderField)}
       {omittedFields && <Box color="text-body-secondary">{pluralize(omittedFields, 'more field')}</Box>}

@@ -46,7 +46,8 @@ export function MeasurementsSection({ details }: { details: IncidentDetails }): 
   );
 }
 
-function MeasurementTable({
+/** Shows what was measured before and after a `change`, such as a fix. */
+export function MeasurementTable({
   title,
   change,
   rows,
@@ -81,7 +82,7 @@ function MeasurementTable({
       </table>
       {shown.some(({ mark }) => mark === 'control') && (
         <p className="mg-measurements-note">
-          A control is not part of the fix. If it fails too, the cause may lie elsewhere.
+          A control is not part of the {change}. If it fails too, the cause may lie elsewhere.
         </p>
       )}
       {rows.length > maxSummaryRows && (

@@ -245,7 +245,8 @@ const specs = {
   'change-recorder': {
     steps: ['record-changes'],
     timeoutSeconds: 110,
-    reads: ['history', 'settings', 'tenants'],
+    // The stored evidence sources, which measure releases, are beside the connections.
+    reads: ['history', 'settings', 'tenants', 'projects', 'namedConnections'],
     writes: ['history'],
     clusterIdentity: 'reader',
   },

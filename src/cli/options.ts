@@ -1,6 +1,6 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { Option } from 'commander';
+import { InvalidArgumentError, Option } from 'commander';
 import { MendgateError } from '../contracts/common/errors.ts';
 import { readTextFile } from '../runtime/local/limited-reads.ts';
 
@@ -55,6 +55,12 @@ export function readSettingText(name: string, file: string, version?: number): s
 
 /** Commander option parser that collects the values of a repeatable option. */
 export const collectValues = (value: string, previous: string[] | undefined): string[] => [...(previous ?? []), value];
+
+/** Commander option parser for a number of seconds. */
+export function parseWholeSeconds(value: string): number {
+  if (!/^\d{1,7}$/.test(value)) throw new InvalidArgumentError('Use a whole number of seconds.');
+  return Number(value);
+}
 
 /** Without these options, diagnosis uses only objects, events and logs. */
 export const evidenceOptions = [

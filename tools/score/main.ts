@@ -19,6 +19,7 @@ const scorers: Scorer[] = [
   { name: 'plans', description: 'Plan fixes for the recorded incidents' },
   { name: 'invariance', description: 'Add harmless releases, errors and alerts to the recorded incidents' },
   { name: 'faults', description: 'Fix generated faults in real applications', preparation: build },
+  { name: 'releases', description: 'Judge generated releases with real traffic', preparation: build },
   { name: 'remediation', description: 'Fix simulated faults on a control plane', preparation: installControlPlane },
   { name: 'aws', description: 'Fix generated faults in a Lambda application on an emulator', preparation: build },
   { name: 'aws-report', description: 'Let a model investigate one incident in a stand-in AWS account' },

@@ -1,16 +1,14 @@
 import { Option } from 'commander';
 import type { ChangeReport } from '../../contracts/changes/report.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { addSeconds, type Instant } from '../../contracts/common/time.ts';
-import { getHostTimeZone } from '../../contracts/common/time-zone.ts';
-import { parseTypedTime } from '../../shared/common/typed-time.ts';
+import type { Instant } from '../../contracts/common/time.ts';
 import { toChangeReport } from '../../views/changes/list.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { defineCommand } from '../define-command.ts';
 import { formatChanges } from '../output/changes.ts';
 import { printLine } from '../output/terminal.ts';
 import { formatMinute } from '../output/time.ts';
-import { parseSeconds } from '../run-time.ts';
+import { parsePastTime } from '../run-time.ts';
 
 interface ChangesOptions {
   cluster?: string;
@@ -48,8 +46,8 @@ export const changesCommand = defineCommand({
     if (!(Number.isInteger(limit) && limit > 0))
       throw new MendgateError('InvalidInput', `--limit ${options.limit} is not valid`, 'Use a positive whole number.');
     const getPeriod = (now: Instant) => ({
-      from: parseTime(options.since, now),
-      to: parseTime(options.until, now),
+      from: parsePastTime(options.since, now),
+      to: parsePastTime(options.until, now),
     });
     const moreHint = 'Raise --limit.';
     if (snapshot !== undefined) {
@@ -80,12 +78,4 @@ async function readIncidentChanges(client: ApiClient, prefix: string, options: C
       moreHint,
     );
   return { heading: `Changes for incident ${incident.id} until ${formatMinute(report.until)}`, report, moreHint };
-}
-
-function parseTime(text: string | undefined, now: Instant): Instant | undefined {
-  if (text === undefined) return undefined;
-  const seconds = parseSeconds(text);
-  return seconds === undefined
-    ? parseTypedTime(text, getHostTimeZone(), '30m, 7d or 2027-01-15 02:00')
-    : addSeconds(now, -seconds);
 }

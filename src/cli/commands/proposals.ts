@@ -1,4 +1,4 @@
-import { InvalidArgumentError, Option } from 'commander';
+import { Option } from 'commander';
 import { SubmissionRequest, type SubmissionStatus } from '../../contracts/api/submissions.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import { locateDocs } from '../../runtime/local/docs.ts';
@@ -7,7 +7,7 @@ import { safetyLevelLabels } from '../../views/remediation/safety.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { waitForSubmission } from '../client/submissions.ts';
 import { defineCommand } from '../define-command.ts';
-import { readInputText } from '../options.ts';
+import { parseWholeSeconds, readInputText } from '../options.ts';
 import { printLine, printStderr, printTable } from '../output/terminal.ts';
 import type { Session } from '../session.ts';
 
@@ -19,7 +19,7 @@ interface Options {
 
 const waitOptions = [
   new Option('--wait', 'Wait for the result, and exit with 1 unless every plan was executed and passed its checks'),
-  new Option('--timeout <seconds>', 'How long to wait').argParser(parseSeconds).default(3600),
+  new Option('--timeout <seconds>', 'How long to wait').argParser(parseWholeSeconds).default(3600),
 ];
 
 /** The `approvals submit` command. */
@@ -62,11 +62,6 @@ export const mcpCommand = defineCommand({
     await serveMcp({ client, readOnly });
   },
 });
-
-function parseSeconds(value: string): number {
-  if (!/^\d{1,7}$/.test(value)) throw new InvalidArgumentError('Use a whole number of seconds.');
-  return Number(value);
-}
 
 async function readSubmission(file: string): Promise<SubmissionRequest> {
   const text = readInputText(file);

@@ -182,7 +182,7 @@ export const commandsByTask: Readonly<Record<string, readonly CommandEntry[]>> =
     optional(
       command(
         'deployments',
-        'Report deployments and their commits from a CI pipeline',
+        'See or wait for the verdicts on releases, and report deployments',
         async () => (await import('./deployments.ts')).deploymentsCommand,
       ),
     ),

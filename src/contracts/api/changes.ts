@@ -29,13 +29,15 @@ export const ChangeList = z.strictObject({
 export type ChangeList = z.infer<typeof ChangeList>;
 nameSchema({ ChangeList }, 'Changes, newest first, and the periods in which some may be missing.');
 
+/** The name of a Kubernetes workload. */
+export const WorkloadName = z.string().regex(/^[a-z0-9][a-z0-9.-]{0,252}$/, 'must be a Kubernetes name');
 const line = z.string().trim().min(1).max(200);
 
 /** A deployment that a pipeline has made. It has no fields of the workload, so it cannot supply a value for a plan. */
 export const DeploymentReport = z.strictObject({
   cluster,
   namespace: NamespaceName,
-  workload: z.string().regex(/^[a-z0-9][a-z0-9.-]{0,252}$/, 'must be a Kubernetes name'),
+  workload: WorkloadName,
   version: line.describe('What was deployed, such as a tag or commit.'),
   repository: z
     .string()
@@ -58,6 +60,12 @@ export const DeploymentReport = z.strictObject({
 export type DeploymentReport = z.infer<typeof DeploymentReport>;
 nameSchema({ DeploymentReport }, 'A deployment that a CI pipeline has made.');
 
+/** The change that a report has added to the history. */
+const ReportedDeployment = Change.extend({
+  warning: z.string().optional().describe('Set if incidents cannot list the commits of `repository`.'),
+});
+nameSchema({ ReportedDeployment }, 'The change that a deployment report has added to the history.');
+
 /** Routes for the change history. */
 export const changeRoutes = defineRoutes('changes', ['inventory', 'clock', 'ids', 'store', 'settings'], {
   'list-changes': {
@@ -77,7 +85,7 @@ export const changeRoutes = defineRoutes('changes', ['inventory', 'clock', 'ids'
     body: DeploymentReport,
     maxBodyBytes: 4 * 1024,
     idempotency: 'response',
-    response: Change,
+    response: ReportedDeployment,
     statuses: [201],
     errors: ['NotFound'],
   },

@@ -32,6 +32,7 @@ export const ChangeView = z.strictObject({
   by: z.string().optional(),
   revision: z.string().optional(),
   wasHealthy: z.boolean().optional(),
+  verdicts: Change.shape.verdicts,
   /** Set if a finding of the incident names the object. */
   isInFinding: z.literal(true).optional(),
 });

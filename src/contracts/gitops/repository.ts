@@ -130,6 +130,33 @@ export function isOpenTo({ reading }: Repository, project: string | undefined): 
   return project === undefined ? reading.projects.length === 0 : reading.projects.includes(project);
 }
 
+/** Where a workload runs, and the project that owns it. */
+interface WorkloadLocation {
+  cluster: string;
+  namespace?: string | undefined;
+  project: string | undefined;
+}
+
+/** Whether a repository has a mapping for a workload's namespace. */
+export const isMappedTo = ({ mappings }: Repository, { cluster, namespace }: WorkloadLocation): boolean =>
+  mappings.some((mapping) => mapping.cluster === cluster && mapping.namespace === namespace);
+
+/**
+ * Returns the token with which a workload's incidents may list the commits of a repository, if any. Whoever edits a
+ * workload or reports a deployment must not be able to read other projects' commits by naming them.
+ *
+ * @param isDeployed - Whether Argo CD or Flux deploys the workload from it.
+ */
+export function findCommitAccess(repository: Repository, workload: WorkloadLocation, isDeployed = false) {
+  if (isOpenTo(repository, workload.project) && (repository.isReadOnly || !isDeployed)) return 'reading';
+  const isOwn = workload.project === undefined || isDeployed || isMappedTo(repository, workload);
+  return isOwn && !repository.isReadOnly ? 'pull requests' : undefined;
+}
+
+/** Whether a repository has this name, or this result of `identifyRepository`. */
+export const isNamedBy = ({ id, url }: Repository, name: string): boolean =>
+  [id, identifyRepository(url)].includes(name);
+
 /** All connected repositories. */
 export const RepositoryList = z.strictObject({ items: z.array(Repository) });
 nameSchema({ RepositoryList }, 'The connected repositories.');

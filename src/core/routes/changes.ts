@@ -1,35 +1,23 @@
-import type { User } from '../../contracts/auth/user.ts';
-import { withIamRegions } from '../../contracts/aws/resources.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { addSeconds } from '../../contracts/common/time.ts';
-import { canAccessProject, findOwningProject, type Location } from '../../contracts/tenancy/project.ts';
+import { addSeconds, type Instant } from '../../contracts/common/time.ts';
+import { findCommitAccess, isNamedBy } from '../../contracts/gitops/repository.ts';
+import { describeUnreadable } from '../../views/gitops/repository.ts';
+import { authorizeCluster, authorizeHistory } from '../evidence/history/access.ts';
 import { listRegionChanges } from '../evidence/history/aws/evidence.ts';
 import { recordDeployment } from '../evidence/history/deployments.ts';
-import { getAwsHistory, listChanges } from '../evidence/history/list-changes.ts';
-import { clusterNotFound, listConnectedClusters } from '../platform/access/tenancy/clusters.ts';
+import { listChanges } from '../evidence/history/list-changes.ts';
+import { listRepositories } from '../planning/gitops/repositories.ts';
 import { limitChanges } from '../platform/access/tenancy/project-changes.ts';
-import { authorizeTarget, listProjects } from '../platform/access/tenancy/projects.ts';
-import { defineHandlers, ok, type RoutePorts } from './handler.ts';
+import { defineHandlers, ok } from './handler.ts';
 
 const defaultPeriodSeconds = 86_400;
 
 /** Handlers for reading the change history and for adding the deployments that CI reports. */
 export const changeHandlers = defineHandlers('changes', {
   'list-changes': async (ports, { user, query }) => {
-    const region = withIamRegions(ports.inventory.aws?.regions ?? []).find(
-      (name) => getAwsHistory(name) === query.cluster,
-    );
-    const { cluster, isOwned } = await (region ? authorizeRegion(user, region) : authorizeCluster(ports, user, query));
-    const now = ports.clock.now();
-    const to = query.to !== undefined && query.to < now ? query.to : now;
-    const from = query.from ?? addSeconds(to, -defaultPeriodSeconds);
-    if (from > to)
-      throw new MendgateError(
-        'InvalidInput',
-        `from: ${from} is after ${to}`,
-        'Use a start before the end and before now.',
-      );
-    const { changes, gaps } = await (region ? listRegionChanges : listChanges)(ports.store, {
+    const { cluster, isRegion, isOwned } = await authorizeHistory(ports, user, query);
+    const { from, to } = selectPeriod(query, ports.clock.now());
+    const { changes, gaps } = await (isRegion ? listRegionChanges : listChanges)(ports.store, {
       ...query,
       tenant: user.tenant,
       cluster,
@@ -44,33 +32,25 @@ export const changeHandlers = defineHandlers('changes', {
   },
   'report-deployment': async (ports, { user, body }) => {
     const { cluster, project } = await authorizeCluster(ports, user, body);
-    return { status: 201, body: await recordDeployment(ports, user, { ...body, cluster, project }) };
+    const change = await recordDeployment(ports, user, { ...body, cluster, project });
+    const named = change.deployed?.repository;
+    const isReadable =
+      named === undefined ||
+      (await listRepositories(ports.store, user.tenant)).some(
+        (item) => isNamedBy(item, named) && findCommitAccess(item, { cluster, namespace: body.namespace, project }),
+      );
+    return { status: 201, body: { ...change, ...(!isReadable && { warning: describeUnreadable(named) }) } };
   },
 });
 
-/** No project owns AWS resources. Other tenants than the primary one have no such history. */
-function authorizeRegion(user: User, region: string) {
-  const cluster = getAwsHistory(region);
-  if (!canAccessProject(user, undefined)) throw clusterNotFound(cluster);
-  return { cluster, isOwned: () => true };
-}
-
-/** Checks access to the named cluster, or to the only one in which the user can access the namespace. */
-async function authorizeCluster(ports: RoutePorts<'changes'>, user: User, { cluster: named, namespace }: Location) {
-  const projects = await listProjects(ports.store, user.tenant);
-  const canAccess = (location: Location) => canAccessProject(user, findOwningProject(projects, location));
-  const connected = (await listConnectedClusters(ports, user.tenant)).map(({ id }) => id);
-  if (named !== undefined && !connected.includes(named)) throw clusterNotFound(named);
-  const [cluster, ...others] = named ? [named] : connected.filter((id) => canAccess({ cluster: id, namespace }));
-  if (cluster === undefined || others.length > 0)
-    throw new MendgateError(
-      'InvalidInput',
-      'cluster: required',
-      'Name one from `mendgate clusters list`. If your project has only some of its namespaces, name one of them too.',
-    );
-  return {
-    cluster,
-    project: await authorizeTarget(ports.store, user, { cluster, namespace }),
-    isOwned: (name: string | undefined) => canAccess({ cluster, namespace: name }),
-  };
+/**
+ * Applies the defaults to the period of a query.
+ *
+ * @throws MendgateError `InvalidInput` if it starts after its end, or in the future.
+ */
+export function selectPeriod(query: { from?: Instant | undefined; to?: Instant | undefined }, now: Instant) {
+  const to = query.to !== undefined && query.to < now ? query.to : now;
+  const from = query.from ?? addSeconds(to, -defaultPeriodSeconds);
+  if (from <= to) return { from, to };
+  throw new MendgateError('InvalidInput', `from: ${from} is after ${to}`, 'Use a start before the end and before now.');
 }

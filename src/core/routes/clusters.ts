@@ -1,14 +1,12 @@
 import type { ClusterTest } from '../../contracts/api/tenancy.ts';
 import type { User } from '../../contracts/auth/user.ts';
-import { withIamRegions } from '../../contracts/aws/resources.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { ClusterIdentity } from '../../contracts/deployment/clusters.ts';
 import { canAccessProject, getProjectLimit } from '../../contracts/tenancy/project.ts';
-import { getAwsHistory } from '../evidence/history/list-changes.ts';
+import { listAwsHistories } from '../evidence/history/access.ts';
 import { testSource } from '../platform/access/evidence-sources/test-source.ts';
 import { clusterNotFound, listConnectedClusters } from '../platform/access/tenancy/clusters.ts';
 import { authorizeTarget, listProjects } from '../platform/access/tenancy/projects.ts';
-import { isPrimaryTenant } from '../platform/access/tenancy/tenants.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import { defineHandlers, ok, type RoutePorts } from './handler.ts';
 
@@ -39,14 +37,6 @@ async function listOwnClusters(ports: RoutePorts<'clusters'>, caller: User) {
     if (getProjectLimit(caller) === undefined || own.some(({ namespace }) => namespace === undefined)) return [view];
     return own.length === 0 ? [] : [{ ...view, namespaces: own.flatMap(({ namespace }) => namespace ?? []) }];
   });
-}
-
-/** No project owns AWS resources, and only the primary tenant has their history. */
-async function listAwsHistories({ store, inventory }: RoutePorts<'clusters'>, caller: User) {
-  if (!inventory.aws?.regions.length || !canAccessProject(caller, undefined)) return undefined;
-  return (await isPrimaryTenant(store, caller.tenant))
-    ? withIamRegions(inventory.aws.regions).map(getAwsHistory)
-    : undefined;
 }
 
 async function testIdentity(

@@ -9,6 +9,7 @@ import { lifecycleHandlers } from './lifecycle.ts';
 import { llmUsageHandlers } from './llm-usage.ts';
 import { questionHandlers } from './questions.ts';
 import { reflexionHandlers } from './reflexion.ts';
+import { releaseHandlers } from './releases.ts';
 import { runbookDraftHandlers } from './runbooks.ts';
 import { serviceHandlers } from './services.ts';
 import { temporaryChangeHandlers } from './temporary-changes.ts';
@@ -22,6 +23,7 @@ import { webSocketTicketHandlers } from './websocket-tickets.ts';
 export const generalHandlers = [
   incidentHandlers,
   changeHandlers,
+  releaseHandlers,
   backlogHandlers,
   deadLetterHandlers,
   webSocketTicketHandlers,

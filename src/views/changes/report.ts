@@ -9,6 +9,7 @@ import {
 import type { Json } from '../../contracts/common/json.ts';
 import { compareByTime, type Instant } from '../../contracts/common/time.ts';
 import { normalizeLine, truncateText } from '../../text/text.ts';
+import { listChangeVerdicts } from '../releases/verdict.ts';
 import { formatFieldName } from './change.ts';
 import { findContainer, labelField } from './field-label.ts';
 
@@ -18,7 +19,7 @@ const cut = (text: string): string => truncateText(text, maxTextLength);
 
 /** Converts a change for display. */
 export function toChangeView(change: Change, { maxFields = 20 } = {}): ChangeView {
-  const { at, notBefore, object, message, type, by, revision, wasHealthy } = change;
+  const { at, notBefore, object, message, type, by, revision, wasHealthy, verdicts } = change;
   const fields = change.diff?.map(toShownField) ?? change.fields?.map(toNamedField) ?? [];
   // Every release updates labels and annotations, and a summary shows only the first field.
   fields.sort((a, b) => Number(isMetadata(a)) - Number(isMetadata(b)));
@@ -34,6 +35,7 @@ export function toChangeView(change: Change, { maxFields = 20 } = {}): ChangeVie
     ...(by !== undefined && { by: cut(by) }),
     ...(revision !== undefined && { revision: cut(revision) }),
     ...(wasHealthy !== undefined && { wasHealthy }),
+    ...(verdicts !== undefined && { verdicts }),
   };
 }
 
@@ -120,11 +122,12 @@ export function formatChangeTime({ at, notBefore }: ChangeView): string {
   return `between ${format(notBefore)} and ${isSameDay ? at.slice(11, 19) : format(at)} UTC`;
 }
 
-/** Lists what is known about a change's circumstances: its author, its revision and the health before it. */
-export const listChangeFacts = ({ by, revision, wasHealthy }: ChangeView): string[] => [
+/** Lists what is known about a change's circumstances: its author, its revision, the health before it and its verdicts. */
+export const listChangeFacts = ({ by, revision, wasHealthy, verdicts }: ChangeView): string[] => [
   ...(by === undefined ? [] : [`by ${isOwnManager(by) ? 'Mendgate' : by}`]),
   ...(revision === undefined ? [] : [revision]),
   ...(wasHealthy === undefined ? [] : [wasHealthy ? 'healthy before' : 'already unhealthy before']),
+  ...listChangeVerdicts(verdicts),
 ];
 
 const maxDiffWidth = 100;

@@ -9,3 +9,8 @@ export function describeUses({ isReadOnly, reading }: Repository): string[] {
   const readers = projects.includes(everyProject) ? 'all incidents' : listed;
   return [...pullRequests, `${readers} can read ${paths.length === 0 ? 'all paths' : paths.join(', ')}`];
 }
+
+/** Says that a reported repository cannot be read. An unknown one must look the same as that of another project. */
+export const describeUnreadable = (name: string): string =>
+  `Repository ${name} is not connected, or not opened to this namespace's incidents, so they cannot list its commits. ` +
+  'An owner can open it with `mendgate integrations set repository`.';

@@ -19,14 +19,14 @@ export interface CliResult {
 /** Runs bin/mendgate.js in a child process without a terminal and collects its output. */
 export function spawnCli(
   args: readonly string[],
-  options: { stdin?: string; env?: Record<string, string> } = {},
+  options: { stdin?: string; env?: Record<string, string>; timeoutMs?: number } = {},
 ): Promise<CliResult> {
   return new Promise((resolve) => {
     const { NO_COLOR: _, FORCE_COLOR: __, MENDGATE_TOKEN: ___, ...env } = process.env;
     const child = execFile(
       process.execPath,
       [launcher, ...args],
-      { cwd: root, env: { ...env, ...options.env }, timeout: 90_000, maxBuffer: 16 * 1024 * 1024 },
+      { cwd: root, env: { ...env, ...options.env }, timeout: options.timeoutMs ?? 90_000, maxBuffer: 16 * 1024 * 1024 },
       (error, stdout, stderr) => resolve({ code: error === null ? 0 : Number(error.code ?? -1), stdout, stderr }),
     );
     child.stdin?.end(options.stdin ?? '');

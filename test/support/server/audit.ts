@@ -9,6 +9,7 @@ const exemptions: Record<string, string[]> = {
   'changes nothing': [
     'check-alert-coverage',
     'check-edit',
+    'find-latest-release',
     'open-link',
     'preview-requests',
     'run-proposal',

@@ -1,13 +1,9 @@
 // Usage: npm run score -- faults --help
-import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { Command, Option } from 'commander';
 import * as z from 'zod';
 import { cacheHome } from '../../conda.ts';
 import { exitWithNpm } from '../../node/exit-with-npm.ts';
-import { spawnInNode, startNode, stopNode } from '../../node/node.ts';
 import { ensureLayers } from './applications/images.ts';
 import { allApplications } from './applications/registry.ts';
 import { DefaultFamily, Family } from './case.ts';
@@ -16,6 +12,7 @@ import { listCaseIds, needsVariations } from './generator.ts';
 import { compareResponders, formatComparison } from './model/comparison.ts';
 import { startModelProxy } from './model/proxy.ts';
 import { serveModel } from './model/relay.ts';
+import { runOnNewNode } from './new-node.ts';
 import { formatReplays, replayTrials } from './replay.ts';
 import { buildReport, formatReport } from './report.ts';
 import { baselines } from './responders/baselines.ts';
@@ -135,21 +132,16 @@ function readModelUrl(): string {
   return LLM_BASE_URL;
 }
 
-/** Runs this command again in the network of a new node. The node ends with this process, however that ends. */
-async function runOnNewNode(ids: readonly string[], modelUrl: string | undefined): Promise<number> {
+/** Prepares what these cases need, and runs this command again on a new node. */
+function continueOnNode(ids: readonly string[], modelUrl: string | undefined): Promise<number> {
   exitWithNpm();
   log('Preparing the images and starting a node');
   ensureLayers();
   if (ids.some(needsVariations)) ensureVariationLayers();
-  const directory = join(mkdtempSync(join(tmpdir(), 'mendgate-faults-')), 'node');
-  await using _relay = modelUrl === undefined ? undefined : await serveModel(getModelSocket(directory), modelUrl);
-  await startNode(directory, { memory: '12G', maxPods: 400, kubernetes: true, docker: false, persistent: false });
-  const command = process.argv.filter((argument) => argument !== '--again');
-  // Linux shares the CPU between sessions, so other commands of this one cannot delay the checks.
-  const [code] = await once(spawnInNode(directory, command, { stdio: 'inherit', detached: true }), 'exit');
-  await stopNode(directory);
-  if (code === 0) rmSync(dirname(directory), { recursive: true });
-  return code ?? 1;
+  return runOnNewNode(
+    process.argv.filter((argument) => argument !== '--again'),
+    async (directory) => (modelUrl === undefined ? undefined : serveModel(getModelSocket(directory), modelUrl)),
+  );
 }
 
 function printReports(options: RunOptions, format: 'text' | 'json'): void {
@@ -221,7 +213,7 @@ async function main(): Promise<number> {
     const modelUrl = llm || baseline?.includes('shell') ? readModelUrl() : undefined;
     // Only a test node sets these. KUBECONFIG is never used.
     const { MENDGATE_TEST_KUBECONFIG: kubeconfig, MENDGATE_TEST_NODE: node = '' } = process.env;
-    if (kubeconfig === undefined) return runOnNewNode(ids, modelUrl);
+    if (kubeconfig === undefined) return continueOnNode(ids, modelUrl);
     const model = modelUrl === undefined ? undefined : await startModelProxy(getModelSocket(node), modelUrl, log);
     if (model) process.env.LLM_BASE_URL = model.url;
     log(`Results are saved in ${options.directory}`);

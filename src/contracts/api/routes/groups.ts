@@ -18,6 +18,7 @@ export { linkRoutes } from '../links.ts';
 export { llmModelRoutes, llmUsageRoutes, questionRoutes } from '../llm.ts';
 export { noteRoutes } from '../notes.ts';
 export { autonomyRoutes, reflexionRoutes } from '../reflexion.ts';
+export { releaseRoutes } from '../releases.ts';
 export { repositoryRoutes, repositoryTestRoutes } from '../repositories.ts';
 export { reviewRoutes } from '../reviews.ts';
 export { runbookDraftRoutes, runbookRoutes } from '../runbooks.ts';

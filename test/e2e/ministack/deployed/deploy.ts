@@ -131,7 +131,7 @@ function buildContext(issuer: Issuer): Record<string, string> {
     awsRegions: JSON.stringify([region]),
     awsActions: JSON.stringify({
       'ecs.scale': [`arn:aws:ecs:${region}:${account}:service/${sitePrefix}*`],
-      'lambda.set-configuration': [`arn:aws:lambda:${region}:${account}:function:${demoFunction}`],
+      'lambda.set-configuration': [`arn:aws:lambda:${region}:${account}:function:${demoFunction}*`],
     }),
     issuer: issuer.url,
     audience: issuer.audience,

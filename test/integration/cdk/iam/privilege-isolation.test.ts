@@ -241,7 +241,14 @@ describe('secrets', () => {
   test("no function reads both a source's credential and a connection's, and none that reads one can change it", () => {
     const credential = 'source-credentials/acme/datadog.0a1b';
     const readers = secretReaders(credential);
-    expect(readers).toEqual(['diagnosis-api', 'cluster-reader', 'verifier', 'llm-investigator', 'llm-worker']);
+    expect(readers).toEqual([
+      'diagnosis-api',
+      'cluster-reader',
+      'change-recorder',
+      'verifier',
+      'llm-investigator',
+      'llm-worker',
+    ]);
     const tag = { 'aws:ResourceTag/mendgate-tenant': tenant };
     const connectionReaders = [
       ...['credentials/acme/db', 'credentials/acme/channel-ops', 'credential-stores'].flatMap(secretReaders),

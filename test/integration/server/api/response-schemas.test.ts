@@ -5,6 +5,7 @@ import { type Route, type RouteId, routes } from '../../../../src/contracts/api/
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { appendEntry } from '../../../../src/core/llm/investigation/conversation.ts';
 import { digestObservation } from '../../../../src/core/llm/investigation/quotations.ts';
+import { saveRelease } from '../../../../src/core/releases/records.ts';
 import { formatLoginCode } from '../../../../src/views/auth/principal.ts';
 import { buildOpenApiDocument } from '../../../../src/views/openapi/document.ts';
 import { getSchemaName } from '../../../../src/views/openapi/schemas.ts';
@@ -25,7 +26,7 @@ import { enableSso } from '../../../support/server/oidc-provider.ts';
 import { manualRunbook } from '../../../support/server/runbooks.ts';
 import { enableEmailSignIn, readCookie } from '../../../support/server/sign-in.ts';
 import { startWithStopgap } from '../../../support/server/temporary-changes.ts';
-import { findEndedIncident, findPendingApproval } from '../../../support/server/test-server.ts';
+import { findEndedIncident, findPendingApproval, tenant } from '../../../support/server/test-server.ts';
 import { buildTwoFixScenario } from '../../../support/server/two-fixes.ts';
 import { inAssistantMode } from '../../../support/server/user-steps.ts';
 import { propose } from '../../../support/submitted-plans.ts';
@@ -76,6 +77,15 @@ function createValidatingClient(server: HttpTestServer) {
     return validate(id, response, status);
   };
   return { covered, audited, validate, call };
+}
+
+/** The releases of the demo cluster are not judged. Returns the ID of one that is stored all the same. */
+async function addRelease({ ports, now }: HttpTestServer): Promise<string> {
+  const [id, at] = ['0'.repeat(20), now()];
+  const identity = { id, tenant, cluster: 'demo', resource: { kind: 'Deployment', namespace: 'shop', name: 'web' } };
+  const history = { at, startedAt: at, comparedWith: at, changes: [], earlierChanges: [] };
+  await saveRelease(ports.store, undefined, { ...identity, ...history, verdict: 'healthy', rollsOut: true }, at);
+  return id;
 }
 
 test('every route returns its declared response, and every change is audited', async () => {
@@ -277,6 +287,9 @@ test('every route returns its declared response, and every change is audited', a
   await call('preview-silence', {}, { body: { match: silence.match } });
   await call('report-deployment', {}, { body: { namespace: 'shop', workload: 'cart', version: 'v2' }, status: 201 });
   await call('list-changes');
+  await call('find-latest-release', {}, { body: { resource: { kind: 'Workload', namespace: 'shop', name: 'cart' } } });
+  await call('get-release', { release: await addRelease(server) });
+  await call('list-releases');
   await call('save-manifest', {}, { body: { source: '{ name: shop, services: [{ name: web, container: web }] }' } });
   const { body: queued } = await call('start-probe-run', { manifest: 'shop' }, { status: 202 });
   const probeRun = { manifest: 'shop', run: String(queued.id), file: 'report.html' };

@@ -2,6 +2,8 @@ import { expect, test } from 'vitest';
 import { ChangeList } from '../../../../src/contracts/api/changes.ts';
 import type { Change } from '../../../../src/contracts/changes/change.ts';
 import { createChangeItem } from '../../../../src/core/evidence/history/list-changes.ts';
+import { keys } from '../../../../src/core/platform/store/keys.ts';
+import { createItem, schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { expectProblem, startTestServer } from '../../../support/server/http.ts';
 import { addClient, administer, shop } from '../../../support/server/tenancy.ts';
 import { tenant } from '../../../support/server/test-server.ts';
@@ -31,6 +33,25 @@ test('a reported deployment is listed with its reporter, without secrets and wit
       message: expect.stringMatching(/^CI reported the deployment of v2: Use password=(?!hunter2)/),
     },
   ]);
+});
+
+test("a report warns about a repository that its incidents cannot read, whether it is unknown or another project's", async () => {
+  const { server, report } = await setUp();
+  await administer(server, 'POST', '/projects', { id: 'SHOP', scopes: [shop] });
+  const repositories = { cart: { reading: { projects: ['SHOP'], paths: [] } }, payroll: {} };
+  await server.ports.store.write(
+    Object.entries(repositories).map(([id, access]) =>
+      createItem(schemas.repository, keys.repository(tenant, id), {
+        ...{ id, tenant, provider: 'github', url: `https://github.com/acme/${id}`, mappings: [] },
+        ...{ connectedAt: server.now(), ...access },
+      }),
+    ),
+  );
+  const getWarning = async (repository?: string) => (await report({ repository })).body.warning;
+  for (const repository of [undefined, 'cart', 'git@github.com:acme/cart.git'])
+    expect(await getWarning(repository)).toBeUndefined();
+  expect(await getWarning('unknown')).toContain('Repository unknown is not connected');
+  expect(await getWarning('payroll')).toBe(String(await getWarning('unknown')).replace('unknown', 'payroll'));
 });
 
 test('reporting needs its scope and a connected cluster', async () => {

@@ -25,6 +25,7 @@ export const otherRoutes: Record<string, RouteId[]> = {
   'They read, test or simulate.': [
     'create-diagnosis',
     'ask-private-question',
+    'find-latest-release',
     'check-alert-coverage',
     'preview-requests',
     'preview-silence',

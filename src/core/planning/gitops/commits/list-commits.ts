@@ -1,6 +1,13 @@
 import { type Commit, type CommitRange, isSafeRevision } from '../../../../contracts/changes/commits.ts';
 import { toMendgateError } from '../../../../contracts/common/errors.ts';
-import { identifyRepository, isOpenTo, parseGitUrl, type Repository } from '../../../../contracts/gitops/repository.ts';
+import {
+  findCommitAccess,
+  identifyRepository,
+  isMappedTo,
+  isNamedBy,
+  parseGitUrl,
+  type Repository,
+} from '../../../../contracts/gitops/repository.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { joinSentences, normalizeLine } from '../../../../text/text.ts';
 import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
@@ -100,14 +107,10 @@ const removeRepeats = (ranges: readonly CommitRange[]): CommitRange[] =>
   );
 
 function selectSources({ repositories, cluster, project }: CommitContext, workload: KubeObject, pair: RevisionPair) {
-  const isMapped = ({ mappings }: Repository) =>
-    mappings.some((mapping) => mapping.cluster === cluster && mapping.namespace === workload.metadata.namespace);
-  // Whoever edits a workload or reports a deployment must not be able to read other projects' commits by naming them.
+  const location = { cluster, namespace: workload.metadata.namespace, project };
   const allowed = repositories.flatMap((repository): Source[] => {
-    if (isOpenTo(repository, project) && (repository.isReadOnly || !pair.isDeployed))
-      return [{ repository, use: 'reading' }];
-    const isOwn = project === undefined || pair.isDeployed || isMapped(repository);
-    return isOwn && !repository.isReadOnly ? [{ repository, use: 'pull requests' }] : [];
+    const use = findCommitAccess(repository, location, pair.isDeployed);
+    return use ? [{ repository, use }] : [];
   });
   const { url, reported, image = '', to, from = to } = pair;
   const wanted = url === undefined ? reported : identifyRepository(url);
@@ -115,11 +118,12 @@ function selectSources({ repositories, cluster, project }: CommitContext, worklo
   const named = allowed.filter(({ repository }) =>
     wanted === undefined
       ? getName(parseGitUrl(repository.url)?.project) === getName(image)
-      : [repository.id, identifyRepository(repository.url)].includes(wanted),
+      : isNamedBy(repository, wanted),
   );
   // Any repository can have a tag such as v1.2.0, but only the right one has a commit.
   const isGuess = named.length === 0 && wanted === undefined && isCommitHash(from) && isCommitHash(to);
-  const byMapping = (a: Source, b: Source) => Number(isMapped(b.repository)) - Number(isMapped(a.repository));
+  const rank = ({ repository }: Source) => Number(isMappedTo(repository, location));
+  const byMapping = (a: Source, b: Source) => rank(b) - rank(a);
   return { sources: (isGuess ? allowed.toSorted(byMapping) : named).slice(0, limits.guesses), isGuess };
 }
 

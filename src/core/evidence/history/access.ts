@@ -1,0 +1,51 @@
+// Decides which histories a user may read. No project owns AWS resources, and only the primary tenant has their history.
+import type { User } from '../../../contracts/auth/user.ts';
+import { withIamRegions } from '../../../contracts/aws/resources.ts';
+import { MendgateError } from '../../../contracts/common/errors.ts';
+import { canAccessProject, findOwningProject, type Location } from '../../../contracts/tenancy/project.ts';
+import { clusterNotFound, listConnectedClusters } from '../../platform/access/tenancy/clusters.ts';
+import { authorizeTarget, listProjects } from '../../platform/access/tenancy/projects.ts';
+import { isPrimaryTenant } from '../../platform/access/tenancy/tenants.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+import { getAwsHistory } from './list-changes.ts';
+
+type AccessPorts = Pick<Ports, 'store' | 'inventory'>;
+
+/** Lists the histories of AWS Regions that a user may read, if there are any. */
+export async function listAwsHistories({ store, inventory }: AccessPorts, user: User): Promise<string[] | undefined> {
+  if (!inventory.aws?.regions.length || !canAccessProject(user, undefined)) return undefined;
+  return (await isPrimaryTenant(store, user.tenant))
+    ? withIamRegions(inventory.aws.regions).map(getAwsHistory)
+    : undefined;
+}
+
+/** Like {@link authorizeCluster}, but `cluster` can also be `aws:REGION`. */
+export async function authorizeHistory(ports: AccessPorts, user: User, location: Location) {
+  const region = (await listAwsHistories(ports, user))?.find((name) => name === location.cluster);
+  if (region !== undefined) return { cluster: region, isRegion: true, isOwned: () => true };
+  return { ...(await authorizeCluster(ports, user, location)), isRegion: false };
+}
+
+/**
+ * Checks access to the named cluster, or to the only one in which the user can access the namespace.
+ *
+ * @throws MendgateError `NotFound`, `Forbidden`, or `InvalidInput` if the cluster must be named.
+ */
+export async function authorizeCluster(ports: AccessPorts, user: User, { cluster: named, namespace }: Location) {
+  const projects = await listProjects(ports.store, user.tenant);
+  const canAccess = (location: Location) => canAccessProject(user, findOwningProject(projects, location));
+  const connected = (await listConnectedClusters(ports, user.tenant)).map(({ id }) => id);
+  if (named !== undefined && !connected.includes(named)) throw clusterNotFound(named);
+  const [cluster, ...others] = named ? [named] : connected.filter((id) => canAccess({ cluster: id, namespace }));
+  if (cluster === undefined || others.length > 0)
+    throw new MendgateError(
+      'InvalidInput',
+      'cluster: required',
+      'Name one from `mendgate clusters list`. If your project has only some of its namespaces, name one of them too.',
+    );
+  return {
+    cluster,
+    project: await authorizeTarget(ports.store, user, { cluster, namespace }),
+    isOwned: (name: string | undefined) => canAccess({ cluster, namespace: name }),
+  };
+}
