@@ -124,7 +124,7 @@ function join({ verification: _, specHash: __, ...release }: StoredRelease, { re
   return {
     ...release,
     changes: [...release.changes, ref],
-    at: at > release.at ? at : release.at,
+    at: secondsBetween(release.at, at) > 0 ? at : release.at,
     startedAt: getEarlier(release.startedAt, notBefore),
     comparedWith: getEarlier(release.comparedWith, notBefore),
     wasHealthy: release.wasHealthy ?? change.wasHealthy,

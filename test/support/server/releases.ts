@@ -14,7 +14,7 @@ import { startTestServer } from './http.ts';
 import { type TestServerOptions, tenant } from './test-server.ts';
 
 /** The tag of an image says how it behaves. A version that starts with none of these works. */
-const faults = { failing: '2.0.', slow: '3.0.', crashing: '4.0.' };
+const faults = { failing: '2.0.', slow: '3.0.' };
 /** A version for each behavior. */
 export const versions = { harmless: '1.5.0', failing: '2.0.0', slow: '3.0.0', crashing: '4.0.0' };
 

@@ -5,6 +5,7 @@ import { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { loadIncidentDetails } from '../../../../src/core/incidents/details.ts';
+import { findAwaitedRelease } from '../../../../src/core/releases/awaited.ts';
 import { listJudgedReleases } from '../../../../src/core/releases/records.ts';
 import type { HttpTestServer } from '../../../support/server/http.ts';
 import { listPendingApprovals, type PendingRequest } from '../../../support/server/pending-approvals.ts';
@@ -45,10 +46,9 @@ test.each([versions.failing, versions.slow])('the revert of only the faulty rele
   expect({ target, steps }).toMatchObject({ target: toWorkload('cart'), steps: [{ ref: toWorkload('cart') }] });
 
   await approve(server, request);
-  expect(await server.runUntil('the recovery', () => findRecovery(server))).toMatchObject({
-    alerts: 1,
-    resolvedAlerts: 1,
-  });
+  await server.runUntil('the recovery', () => findRecovery(server));
+  await server.run(60);
+  expect(await server.incidents()).toMatchObject([{ status: 'recovered', alerts: 1, resolvedAlerts: 1 }]);
   // Mendgate's own fix is no release.
   expect(await server.listReleases()).toMatchObject([
     { verdict: 'worse', resolvedAt: expect.any(String) },
@@ -137,4 +137,23 @@ test.each([
   await approve(server, request);
   expect(await runUntil(() => findRecovery(server))).toBeDefined();
   expect([await isRestored(), (await listReleases()).length, server.errors]).toEqual([true, 1, []]);
+});
+
+test('an awaited function is read before CloudTrail reports its release, which is healthy and notifies nobody', async () => {
+  const { server, record, release } = await startFunction('retained');
+  await record();
+  server.advance(30);
+  release();
+  const resource = { kind: 'AWS::Lambda::Function', name: 'orders' };
+  const query = { tenant, cluster: 'aws:eu-west-1', resource, since: server.now() };
+  expect(await findAwaitedRelease(server.ports, query)).toEqual({ is: 'reading' });
+  const verdicts: unknown[] = [];
+  for (let minute = 0; minute < 5; minute++) {
+    server.advance(minute === 0 ? 30 : 60);
+    await record();
+    await server.drain();
+    const awaited = await findAwaitedRelease(server.ports, query);
+    verdicts.push(awaited.is === 'read' && awaited.release?.verdict);
+  }
+  expect([verdicts[0], verdicts.at(-1), await server.incidents()]).toEqual(['pending', 'healthy', []]);
 });

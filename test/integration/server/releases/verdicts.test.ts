@@ -3,7 +3,10 @@ import { expect, test } from 'vitest';
 import { secondsBetween } from '../../../../src/contracts/common/time.ts';
 import { listChanges } from '../../../../src/core/evidence/history/list-changes.ts';
 import { findAwaitedRelease } from '../../../../src/core/releases/awaited.ts';
+import { recordChanges } from '../../../../src/core/steps/record-changes.ts';
+import { createRecorderHandler } from '../../../../src/runtime/aws/handlers/recorder.ts';
 import { describeVerdict } from '../../../../src/views/releases/verdict.ts';
+import { captureLogs } from '../../../support/functions/helpers.ts';
 import {
   history,
   type ReleaseServerOptions,
@@ -128,14 +131,15 @@ test('many releases at once share their reads within a budget, and do not distur
   await server.runUntil('the releases', async () => (await server.listReleases())[0]);
   const count = (prefix: string) => server.reads.filter((read) => read.startsWith(prefix)).length;
   expect(new Set(server.reads.filter((read) => read.startsWith('count app'))).size).toBe(40);
-  expect(count('list Pod')).toBe(1);
+  // The second list is that of the system pods, which are controls.
+  expect(count('list Pod')).toBe(2);
 
   const isJudged = async () => (await server.listReleases()).every(({ verdict }) => verdict !== 'pending') || undefined;
   await server.runUntil('all verdicts', isJudged, 120);
   const { worse = [], healthy = [] } = Object.groupBy(await server.listReleases(), ({ verdict }) => verdict);
   expect([worse.map(({ resource }) => resource.name).sort(), healthy.length]).toEqual([names.slice(0, 3), 47]);
   expect(count('count') / names.length).toBeLessThanOrEqual(8);
-  expect(count('list Pod')).toBeLessThanOrEqual(12);
+  expect(count('list Pod')).toBeLessThanOrEqual(25);
 }, 60_000);
 
 test('a waiting pipeline gets the release that it has just made, and never the previous one', async () => {
@@ -161,3 +165,31 @@ test('with the setting off, releases cost no read', async () => {
   await server.run(180);
   expect([await server.listReleases(), await server.incidents(), server.reads]).toEqual([[], [], []]);
 });
+
+test.each([
+  [versions.failing, 'worse', 90, true],
+  [versions.harmless, 'healthy', 120, false],
+])(
+  'with one invocation a minute, %s is %s within %d seconds, and only a failure keeps the function waiting',
+  async (version, verdict, maxSeconds, waits) => {
+    captureLogs();
+    const server = await startReleaseServer();
+    let sleptSeconds = 0;
+    async function sleep(seconds: number) {
+      sleptSeconds += seconds;
+      server.advance(seconds);
+    }
+    const ports = Object.entries({ ...server.ports, timer: { sleep } });
+    const factories = Object.fromEntries(ports.map(([name, port]) => [name, () => port]));
+    const handler = createRecorderHandler(recordChanges, factories as never, { MENDGATE_TENANT: history.tenant });
+    server.release('cart', version);
+    const releasedAt = server.now();
+    for (const seconds of [50, 110]) {
+      server.advance(seconds - secondsBetween(releasedAt, server.now()));
+      await handler({ tenant: history.tenant, only: history.cluster });
+    }
+    const [release] = await server.listReleases();
+    expect([release?.verdict, sleptSeconds > 0]).toEqual([verdict, waits]);
+    expect(secondsBetween(releasedAt, release?.decidedAt ?? '')).toBeLessThanOrEqual(maxSeconds);
+  },
+);

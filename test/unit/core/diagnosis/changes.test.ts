@@ -124,6 +124,29 @@ const poolChange = (seconds: number) =>
     data.POOL_SIZE = '10';
   });
 
+describe('the verdict on a release', () => {
+  const judged = (verdict: 'healthy' | 'worse', seconds: number, isResolved?: true): Change => ({
+    ...poolChange(seconds),
+    verdicts: [
+      { release: 'id', resource: { kind: 'Deployment', name: 'prices' }, verdict, ...(isResolved && { isResolved }) },
+    ],
+  });
+  const isReverted = (change: Change, reads: RecordedQuery[]) =>
+    isRevertAction(investigate({ objects: silent, changes: [change], reads }).plan?.action.id ?? '');
+
+  it('clears a healthy one, unless the errors name its setting', () => {
+    const named = timedLog(find(silent, 'Pod', 'prices'), [['ERROR POOL_SIZE must be positive', 590, 1]]);
+    expect(isReverted(poolChange(610), pathErrors)).toBe(true);
+    expect(isReverted(judged('healthy', 610), pathErrors)).toBe(false);
+    expect(isReverted(judged('healthy', 610), [errorsSinceRollout, named])).toBe(true);
+  });
+
+  it('blames one that logs nothing, for as long as it is worse', () => {
+    expect(isReverted(judged('worse', 610), [frontErrors])).toBe(true);
+    expect(isReverted(judged('worse', 610, true), [frontErrors])).toBe(false);
+  });
+});
+
 describe('the change that explains a failure', () => {
   it('is found two services behind the alert, and its consumers are restarted', () => {
     const { finding, plan } = investigate({ objects: silent, changes: [poolChange(610)], reads: pathErrors });

@@ -2,7 +2,7 @@
 // lacks CPU stays `Ready`, and its usage is also high when it is merely busy, but probes on it time out within seconds.
 import { toMendgateError } from '../../../../../contracts/common/errors.ts';
 import { type Instant, parseInstant, secondsBetween } from '../../../../../contracts/common/time.ts';
-import type { KubeEvent, Pod } from '../../../../../contracts/kubernetes/core.ts';
+import type { KubeEvent, KubeObject, Pod } from '../../../../../contracts/kubernetes/core.ts';
 import type { Indicator, Measurement } from '../../../../../contracts/remediation/verification.ts';
 import { findCondition, isReady } from '../../../../evidence/cluster/pods/pod-state.ts';
 import { isSameInstance, normalizeEvent } from '../../../../evidence/state/events.ts';
@@ -31,6 +31,9 @@ interface SystemState {
   /** Converts a time on the cluster's clock to one on the timeline. A missing time is long before the fix. */
   toTimeline(time: Instant | undefined): number;
 }
+
+/** The releases of a namespace share a reader, and so share these lists. */
+const systemLists = new WeakMap<Round['cluster'], Promise<[pods: KubeObject[], events: KubeObject[]]>>();
 
 /** Returns a control for each node of the affected workloads. A node without readable system pods has none. */
 export async function readNodes(round: Round): Promise<Indicator[]> {
@@ -68,7 +71,9 @@ async function readSystemState(round: Round): Promise<SystemState | undefined> {
   const cluster = await ports.clusters.open(name, 'reader', { session: subject.id });
   const list = (kind: 'Pod' | 'Event') => cluster.list(kind, systemNamespace, { omitManagedFields: true });
   try {
-    const [pods, events] = await Promise.all([list('Pod'), list('Event')]);
+    const lists = systemLists.get(round.cluster) ?? Promise.all([list('Pod'), list('Event')]);
+    systemLists.set(round.cluster, lists);
+    const [pods, events] = await lists;
     const now = cluster.toClusterTime?.(round.now) ?? round.now;
     return {
       pods: parsePods(pods).valid,
