@@ -30,6 +30,7 @@ import { settingDescriptions } from '../src/views/config/settings.ts';
 import { buildOpenApiDocument } from '../src/views/openapi/document.ts';
 import { alwaysNeedsApproval } from '../src/views/remediation/approval-reasons.ts';
 import { renderChartRules } from './chart-rules.ts';
+import { buildConfigurationJsonSchema } from './configuration-schema.ts';
 import { renderDatabaseReference } from './database-reference.ts';
 import { describedElsewhere, listSettingFields } from './settings-reference.ts';
 
@@ -252,6 +253,7 @@ const documents: Readonly<Record<string, () => string>> = {
   'docs/reference/alert.schema.json': () => `${JSON.stringify(buildAlertJsonSchema(), null, 1)}\n`,
   'docs/reference/ticket.schema.json': () => `${JSON.stringify(buildTicketJsonSchema(), null, 1)}\n`,
   'docs/reference/runbook.schema.json': () => `${JSON.stringify(buildRunbookJsonSchema(), null, 1)}\n`,
+  'docs/reference/configuration.schema.json': () => `${JSON.stringify(buildConfigurationJsonSchema(), null, 1)}\n`,
   'docs/reference/iam-permissions.md': renderIamReference,
   'deploy/helm/mendgate/rules.yaml': renderChartRules,
 };

@@ -12,14 +12,19 @@ import type { EvidenceSetup } from '../../core/platform/ports/evidence-sources.t
 import { type EvidenceConfig, evidenceSources, getEvidenceSource, listAwsActions } from './registry.ts';
 import type { EvidenceSource } from './source.ts';
 
-/** Creates the port that validates stored sources and writes their credentials. */
-export const createEvidenceSetup = (values: Omit<CredentialValues, 'read'>): EvidenceSetup => ({
-  listTypes: () => evidenceSources.map(describeType),
+/** The part of the port that needs no credential store. */
+export const sourceChecks: Pick<EvidenceSetup, 'parse' | 'hasSameAddress'> = {
   parse(input) {
     const config = parseStoredConfig(input);
     return { config, type: describeType(getEvidenceSource(config)), usesAws: listAwsActions(config).length > 0 };
   },
   hasSameAddress: (a, b) => getCredentialName(a) === getCredentialName(b),
+};
+
+/** Creates the port that validates stored sources and writes their credentials. */
+export const createEvidenceSetup = (values: Omit<CredentialValues, 'read'>): EvidenceSetup => ({
+  ...sourceChecks,
+  listTypes: () => evidenceSources.map(describeType),
   putCredential: (tenant, source, value) => values.put(tenant, getCredentialName(source), value),
   removeCredential: (tenant, source) => values.remove(tenant, getCredentialName(source)),
 });

@@ -31,7 +31,7 @@ export async function saveSetting(session: Session, current: Setting, text: stri
 export const printWarning = (warning: string): void => printStderr(`Warning: ${sanitizeLine(warning)}`);
 
 /** Lists the likely mistakes that a draft has and the saved policy does not. Saving reports why a draft is invalid. */
-async function listNewWarnings({ client }: Session, text: string): Promise<string[]> {
+export async function listNewWarnings({ client }: Session, text: string): Promise<string[]> {
   const policy = Policy.safeParse(parseValue(text)).data;
   if (policy === undefined) return [];
   const draft = await client.call('replay-policy', { body: { policy, limit: 1 } });

@@ -255,8 +255,18 @@ export const commandsByTask: Readonly<Record<string, readonly CommandEntry[]>> =
     ),
     command(
       'config',
-      'View and change settings, and try out approval policies',
+      'View and change settings, or keep the whole configuration in a file',
       async () => (await import('./config.ts')).configCommand,
+      command(
+        'export',
+        'Print the whole configuration, with variables in place of secrets',
+        async () => (await import('./configuration.ts')).exportCommand,
+      ),
+      command(
+        'apply',
+        'Show how a configuration file differs from the server, and apply it',
+        async () => (await import('./configuration.ts')).applyCommand,
+      ),
       command(
         'policy',
         'Try out approval rules, and grant autonomy',

@@ -10,7 +10,7 @@ import { printUsedColumns } from '../output/features.ts';
 import { printLine, printStderr } from '../output/terminal.ts';
 
 const tokenTypes = { start: 'server', user: 'login', 'sign-in': 'session', service: 'service' } as const;
-const scopeHelp = TokenScope.options.map((scope) => `  ${scope.padEnd(10)} ${scopeDescriptions[scope]}`);
+const scopeHelp = TokenScope.options.map((scope) => `  ${scope.padEnd(13)} ${scopeDescriptions[scope]}`);
 
 interface AddTokenOptions {
   scope?: TokenScope[];

@@ -48,7 +48,7 @@ const settingOptions = [
     'Cluster that alerts may name (repeatable; default: those of all webhooks)',
   ).argParser(collectValues),
   mappingOption,
-  new Option('--secret-file <file>', 'File containing a secret that the source issued (use - for stdin)'),
+  new Option('--secret-file <file>', 'File containing a secret that the sender already has (use - for stdin)'),
 ];
 
 /** The `webhooks` commands. */

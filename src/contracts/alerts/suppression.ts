@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { ZonedWeeklyWindow } from '../common/weekly.ts';
+import { Name } from '../connectors/credential.ts';
 import { Alert } from './alert.ts';
 
 /** Selects alerts by label or field. All entries must match in full, and `*` stands for any text. */
@@ -68,6 +69,8 @@ export type SuppressionSettings = z.infer<typeof SuppressionSettings>;
 
 export const Silence = z.strictObject({
   id: z.string(),
+  /** Its name in a configuration document. */
+  name: Name.optional(),
   ...Selection.shape,
   comment: z.string(),
   startsAt: Instant,

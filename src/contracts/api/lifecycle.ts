@@ -70,6 +70,7 @@ export const maxSilenceSeconds = 31_536_000;
 /** A new silence. It starts immediately unless `startsAt` is set. */
 export const CreateSilenceRequest = z
   .strictObject({
+    name: Silence.shape.name,
     ...Selection.shape,
     weekly: ZonedWeeklyWindow.refine(({ days }) => days.length <= 7, 'must have at most 7 days').optional(),
     comment: Note.max(500),

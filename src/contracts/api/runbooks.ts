@@ -3,6 +3,7 @@ import { nameSchema } from '../common/schema-names.ts';
 import { RunbookName, RunbookProblem } from '../runbooks/definition.ts';
 import { DraftResult } from '../runbooks/drafting.ts';
 import { Runbook, RunbookVersion } from '../runbooks/runbook.ts';
+import { ProjectIds } from '../tenancy/project.ts';
 import { defineRoutes } from './routes/route.ts';
 
 /** Positions in a list, from 1. */
@@ -57,6 +58,8 @@ export const SaveRunbookRequest = z.strictObject({
   comment: z.string().max(500).optional(),
   /** The numbers of the entries of `leftOut` that become steps. */
   select: Positions.optional(),
+  /** The projects that can see and run a new runbook until it is shared. */
+  limitedTo: ProjectIds.optional(),
 });
 export type SaveRunbookRequest = z.infer<typeof SaveRunbookRequest>;
 nameSchema({ SaveRunbookRequest }, 'A new version of a runbook.');

@@ -35,7 +35,7 @@ nameSchema({ ReplayResponse }, 'The delivery created by replaying a dead letter.
 /** Replaces the settings of a webhook. The secret changes only if one is given. */
 export const UpdateWebhookRequest = Webhook.pick({ clusters: true, mapping: true }).extend({
   cluster: z.string().min(1).max(200).optional(),
-  /** A secret that the source issued, such as PagerDuty's signing secret. */
+  /** A secret that the sender already has, such as PagerDuty's signing secret. */
   secret: z
     .string()
     .regex(/^[!-~]{16,512}$/, 'must be 16 to 512 printable ASCII characters')
@@ -178,6 +178,7 @@ export const webhookRoutes = defineRoutes(
       endpoint: 'PUT /api/v1/webhooks/:webhook',
       summary: 'Replace the clusters and mapping of a webhook, and optionally set its secret',
       access: { role: 'owner' },
+      query: RotateSecretQuery,
       body: UpdateWebhookRequest,
       ifMatch: 'optional',
       etag: true,

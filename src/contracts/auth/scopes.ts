@@ -12,6 +12,7 @@ export const TokenScope = z.enum([
   'services',
   'settings',
   'deployments',
+  'configuration',
 ]);
 export type TokenScope = z.infer<typeof TokenScope>;
 
@@ -26,4 +27,20 @@ export const tokenSettings: readonly SettingName[] = [
   'probes',
   'prompts',
   'suppression',
+];
+
+/** What the `configuration` scope allows besides `read`. None of these routes writes, or returns a secret. */
+export const configurationReads: readonly string[] = [
+  'get-channel',
+  'get-credential',
+  'get-evidence-source',
+  'get-manifest',
+  'get-setting-version',
+  'get-webhook',
+  'list-channels',
+  'list-credentials',
+  'list-evidence-sources',
+  'list-users',
+  'list-webhooks',
+  'replay-policy',
 ];

@@ -123,6 +123,13 @@ export const listIssues = (error: z.ZodError): z.infer<typeof FieldIssues> =>
 export const toInputError = (error: z.ZodError, hint: string): MendgateError =>
   new MendgateError('InvalidInput', formatIssues(error), hint, { issues: listIssues(error) });
 
+/** Creates the `InvalidInput` error for a field that matches its schema, but cannot be used. */
+export function toFieldError(keys: readonly PropertyKey[], message: string, hint: string): MendgateError {
+  const path = keys.map(String);
+  const text = path.length === 0 ? message : `${path.join('.')}: ${message}`;
+  return new MendgateError('InvalidInput', text, hint, { issues: [{ path, message }] });
+}
+
 /** Formats the first five validation issues as `field: message`, followed by the number of remaining issues. */
 export function formatIssues(error: z.ZodError): string {
   const messages = listIssues(error).map((issue) => `${issue.path.join('.') || '(root)'}: ${issue.message}`);

@@ -6,6 +6,11 @@ export const TenantId = z
   .string()
   .regex(/^[a-z0-9][a-z0-9-]{0,62}$/, 'must be 1 to 63 lowercase letters, digits or hyphens');
 
+/** The tenant that a local server creates on its first start. */
+export const defaultTenant = 'default';
+/** The ID of the owner that a local server creates on its first start. */
+export const ownerUserId = 'owner';
+
 /** An organization other than the one that runs Mendgate, and the clusters that were assigned to it. */
 export const Tenant = z.strictObject({
   id: TenantId,

@@ -52,6 +52,7 @@ export async function createSilence(
   const now = clock.now();
   const silence: Silence = {
     id: ids.next(),
+    name: request.name,
     match: request.match,
     except: request.except,
     weekly: request.weekly,
@@ -75,7 +76,8 @@ export async function createSilence(
   return silence;
 }
 
-function getPeriod(request: CreateSilenceRequest, now: Instant): Pick<Silence, 'startsAt' | 'endsAt'> {
+/** Returns when a silence starts and ends, or throws `InvalidInput` if it is too long or would never apply. */
+export function getPeriod(request: CreateSilenceRequest, now: Instant): Pick<Silence, 'startsAt' | 'endsAt'> {
   const refuse = (message: string): never => {
     throw new MendgateError('InvalidInput', message, 'Correct its start, its end or its duration.');
   };

@@ -6,18 +6,13 @@ import { Json } from '../../contracts/common/json.ts';
 import { SettingName, settingSchemas } from '../../contracts/config/settings.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import { formatSettingIssues } from '../../views/config/removed-fields.ts';
+import { listApprovers } from '../approvals/approvers.ts';
 import { assertEscalationChain } from '../approvals/follow-ups.ts';
 import { assertKnownNames } from '../approvals/policy-review/unknown-names.ts';
-import {
-  assertReachableQuorum,
-  assertValidGuardrails,
-  assertValidPolicy,
-  reviewSetting,
-} from '../approvals/policy-review/validate.ts';
-import { assertValidRequestQueries } from '../execution/request-queries/parse.ts';
+import { assertReachableQuorum, reviewSetting } from '../approvals/policy-review/validate.ts';
+import { assertValidExpressions } from '../configuration/setting-checks.ts';
 import { replayPolicy, simulatePolicy } from '../incidents/proposals/preview.ts';
 import { assertChainChannels } from '../notifications/channels/channels.ts';
-import { assertValidPatterns } from '../platform/common/secrets/own-patterns.ts';
 import { commit } from '../platform/store/commit.ts';
 import { listVersions, normalizeDocument, requireVersion } from '../platform/store/setting-history.ts';
 import { buildSettingVersion, loadStoredSetting } from '../platform/store/settings.ts';
@@ -132,18 +127,14 @@ async function assertValidSetting(
       'Nothing was changed. Correct the listed fields and retry.',
       { issues: listIssues(parsed.error) },
     );
-  if (name === 'policy') assertValidPolicy(settingSchemas.policy.parse(document));
-  if (name === 'guardrails') assertValidGuardrails(settingSchemas.guardrails.parse(document));
-  if (name === 'masking') assertValidPatterns(settingSchemas.masking.parse(document));
-  if (name === 'probes') assertValidRequestQueries(settingSchemas.probes.parse(document));
+  assertValidExpressions(name, document);
   if (name !== 'workflow') return;
   const workflow = settingSchemas.workflow.parse(document);
   await assertChainChannels(store, tenant, workflow);
   await assertEscalationChain(store, tenant, workflow);
   const isReadable = !(await loadStoredSetting(store, tenant, name))?.problem;
-  await assertReachableQuorum(
-    store,
-    tenant,
+  assertReachableQuorum(
+    await listApprovers(store, tenant),
     workflow,
     isReadable ? (await settings.read(tenant, name)).value : undefined,
   );

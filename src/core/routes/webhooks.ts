@@ -45,6 +45,7 @@ export const webhookHandlers = defineHandlers('webhooks', {
     const stored = await updateWebhook(ports, {
       ...toChange(request),
       input: request.body,
+      revoke: request.query.revoke === 'true',
       precondition: request.precondition,
     });
     return ok(await warnOfUnknownClusters(ports, toWebhookView(stored.value)), { etag: getWebhookEtag(stored) });

@@ -4,6 +4,7 @@ import { alertSources } from '../../contracts/alerts/sources.ts';
 import { type Webhook, webhookSecretPrefix } from '../../contracts/alerts/webhook.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
+import { defaultTenant, ownerUserId } from '../../contracts/tenancy/tenant.ts';
 import { buildOwnerWrites } from '../../core/platform/access/auth/owners.ts';
 import type { Ports } from '../../core/platform/ports/ports.ts';
 import type { Store } from '../../core/platform/ports/storage.ts';
@@ -12,10 +13,7 @@ import { indexes, keys } from '../../core/platform/store/keys.ts';
 import { loadItem, parseList } from '../../core/platform/store/read.ts';
 import { createItem, deleteItem, parseItem, schemas, upsertItem } from '../../core/platform/store/schemas.ts';
 
-/** The tenant that is created on first start. */
-export const defaultTenant = 'default';
-/** ID of the user that is created on first start. */
-export const ownerUserId = 'owner';
+export { defaultTenant, ownerUserId };
 
 /** Creates the owner and replaces the startup token. */
 export async function bootstrapOwner(store: Store, token: string, now: Instant): Promise<void> {

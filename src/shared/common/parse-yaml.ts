@@ -104,6 +104,22 @@ export function parseYaml(source: string, options?: YamlOptions): unknown {
   throw new Error(`${error.message} at line ${line}, column ${col}`);
 }
 
+/** Returns the position of a field's key or, if it is missing, of its closest parent. */
+export function findKeyOffset(document: Document, path: readonly PropertyKey[]): number {
+  if (path.length === 0) return 0;
+  const parent = document.getIn(path.slice(0, -1), true);
+  const node = isMap(parent)
+    ? parent.items.find(({ key }) => isScalar(key) && String(key.value) === String(path.at(-1)))?.key
+    : document.getIn(path, true);
+  return (isNode(node) ? node.range?.[0] : undefined) ?? findKeyOffset(document, path.slice(0, -1));
+}
+
+/** Whether a field is text after `|`, which has its own lines in the file. */
+export function isLiteralBlock(document: Document, path: readonly PropertyKey[]): boolean {
+  const node = document.getIn(path, true);
+  return isScalar(node) && node.type === 'BLOCK_LITERAL';
+}
+
 function* readTokens(source: string, lineCounter: LineCounter, scale: number): Generator<CST.Token> {
   lineCounter.addNewLine(0);
   if (source.length > maxLength * scale) throw new LimitError(0, `the file is larger than ${scale} MiB`);

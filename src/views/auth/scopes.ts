@@ -11,4 +11,5 @@ export const scopeDescriptions: Readonly<Record<TokenScope, string>> = {
   services: 'Manage service manifests and start probe runs',
   settings: 'Replace the settings that do not affect what may run or who approves it',
   deployments: 'Report deployments, which are shown in the change history',
+  configuration: 'Export the configuration and compare it with a file, without changing it',
 };

@@ -45,6 +45,7 @@ const coreFeatures = [
   'drafting',
   'setup',
   'migrations',
+  'configuration',
 ].map((name) => `src/core/${name}/`);
 
 /** The layers below the core, which also run in the browser. Each may import only those before it. */

@@ -2,7 +2,7 @@ import editDistance from 'damerau-levenshtein';
 import { Severity } from '../../../contracts/alerts/alert.ts';
 import { fieldActions } from '../../../contracts/aws/changes.ts';
 import { undoActionId } from '../../../contracts/changes/revert.ts';
-import { MendgateError } from '../../../contracts/common/errors.ts';
+import { toFieldError } from '../../../contracts/common/errors.ts';
 import {
   type Guardrails,
   type SettingName,
@@ -15,7 +15,7 @@ import { commandActionId } from '../../../contracts/remediation/command.ts';
 import { Origin, Risk } from '../../../contracts/remediation/plan.ts';
 import type { Policy } from '../../../contracts/remediation/policy.ts';
 import { sequenceActionId } from '../../../contracts/remediation/sequence.ts';
-import { canAccessProject } from '../../../contracts/tenancy/project.ts';
+import { canAccessProject, type Principal } from '../../../contracts/tenancy/project.ts';
 import { actions } from '../../actions/registry.ts';
 import { repeatChange } from '../../actions/workloads/repeat-change.ts';
 import { retiredCauses } from '../../diagnosis/causes/requests/registry.ts';
@@ -23,10 +23,8 @@ import { probeCauses } from '../../diagnosis/causes/services/causes.ts';
 import { listKnownCauses } from '../../planning/cause-catalog.ts';
 import type { InventoryPorts } from '../../platform/access/tenancy/clusters.ts';
 import { createPatternBudget } from '../../platform/common/patterns.ts';
-import type { Store } from '../../platform/ports/storage.ts';
 import { compileCondition, conditionVariables, estimatePolicyCost, maxPolicyCost } from '../../policy/conditions.ts';
 import { evaluatePolicy } from '../../policy/evaluate.ts';
-import { listApprovers } from '../approvers.ts';
 import { findUnknownNames, listAutonomyNames, listPolicyNames, warnOfUnknownWorkloads } from './unknown-names.ts';
 
 /** Every action that a plan can call or amount to, apart from runbooks. */
@@ -86,9 +84,9 @@ export function assertValidGuardrails({ disabledActions }: Guardrails): void {
   const shown = disabledActions[index]?.slice(0, 60);
   if (shown === undefined) return;
   const closest = sortByDistance(actionIds, shown).slice(0, 3);
-  throw new MendgateError(
-    'InvalidInput',
-    `disabledActions.${index}: there is no action "${shown}" (the closest are ${closest.join(', ')})`,
+  throw toFieldError(
+    ['disabledActions', index],
+    `there is no action "${shown}" (the closest are ${closest.join(', ')})`,
     'Nothing was changed. Write each ID in full, as `mendgate catalog actions` lists it.',
   );
 }
@@ -107,17 +105,17 @@ function* checkCondition(source: string, countPatterns: (patterns: string[]) => 
   }
 }
 
-function* findProblems(policy: Policy): Generator<string> {
+function* findProblems(policy: Policy): Generator<[path: (string | number)[], message: string]> {
   const countPatterns = createPatternBudget();
   for (const list of ['conditions', 'freezes', 'limits'] as const)
     for (const [index, { when = 'true' }] of (policy[list] ?? []).entries())
-      for (const problem of checkCondition(when, countPatterns)) if (problem) yield `${list}.${index}.when: ${problem}`;
+      for (const problem of checkCondition(when, countPatterns)) if (problem) yield [[list, index, 'when'], problem];
   if (estimatePolicyCost(policy) > maxPolicyCost)
-    yield 'the conditions are too complex together; use "in" instead of a loop, and shorter patterns';
+    yield [[], 'the conditions are too complex together; use "in" instead of a loop, and shorter patterns'];
   for (const list of ['irreversible_actions', 'irreversible_actions_except'] as const)
     for (const [index, action] of (policy[list] ?? []).entries()) {
       const problem = !['*', 'runbook.*'].includes(action) && findUnknownValue('plan.action', action);
-      if (problem) yield `${list}.${index}: ${problem}`;
+      if (problem) yield [[list, index], problem];
     }
 }
 
@@ -129,7 +127,7 @@ function* findProblems(policy: Policy): Generator<string> {
 export function assertValidPolicy(policy: Policy): void {
   const [problem] = findProblems(policy);
   if (problem === undefined) return;
-  throw new MendgateError('InvalidInput', problem, 'Correct the policy.');
+  throw toFieldError(...problem, 'Correct the policy.');
 }
 
 /** Lists the likely mistakes in valid rules. What a rule names may be created later, so an unknown name is no error. */
@@ -180,17 +178,15 @@ export function warnOfBroadApproval(policy: Policy): string[] {
  * @throws MendgateError `InvalidInput` if plans would need more approvals than there are users who can give one, or
  * if single-approver mode is turned on while there are several.
  */
-export async function assertReachableQuorum(
-  store: Store,
-  tenant: string,
+export function assertReachableQuorum(
+  approvers: readonly Principal[],
   { approvals, singleApprover }: WorkflowSettings,
   previous: WorkflowSettings | undefined,
-): Promise<void> {
-  const approvers = await listApprovers(store, tenant);
+): void {
   if (singleApprover && !previous?.singleApprover && approvers.length > 1)
-    throw new MendgateError(
-      'InvalidInput',
-      `singleApprover: ${approvers.length} users have the approver or owner role`,
+    throw toFieldError(
+      ['singleApprover'],
+      `${approvers.length} users have the approver or owner role`,
       'Single-approver mode applies only while there is one. Find the others with `mendgate access users list`.',
     );
   // Users who are limited to different projects cannot approve the same plan.
@@ -199,9 +195,9 @@ export async function assertReachableQuorum(
   const available = Math.max(1, ...['', ...projects].map(countIn));
   for (const [risk, required] of Object.entries(approvals ?? {}))
     if (required > Math.max(available, previous?.approvals?.[Risk.parse(risk)] ?? 1))
-      throw new MendgateError(
-        'InvalidInput',
-        `approvals.${risk}: ${required} approvals are required, but at most ${available} can be given`,
+      throw toFieldError(
+        ['approvals', risk],
+        `${required} approvals are required, but at most ${available} can be given`,
         'Lower the number, or first add approvers with `mendgate access users add`.',
       );
 }

@@ -121,14 +121,8 @@ export async function connectRepository(
   const { store, clock } = ports;
   const { tenant } = caller;
   const key = keys.repository(tenant, id);
-  const outside = request.mappings?.find((mapping) => resolveMapping(mapping).length === 0);
-  if (outside)
-    throw new MendgateError(
-      'InvalidInput',
-      `the mapping of ${outside.cluster}/${outside.namespace} has a path outside the repository`,
-      'Give `path` relative to the root of the repository, and `values` relative to `path`.',
-    );
-  const url = `${new URL(request.url).origin}/${parseGitUrl(request.url)?.project}`;
+  const url = normalizeRepositoryUrl(request.url);
+  assertValidRepository({ ...request, url });
   const identity = { tenant, id, url, provider: request.provider, connectedAt: clock.now() };
   async function loadExpected() {
     const stored = await loadItem(store, schemas.repository, key);
@@ -200,7 +194,18 @@ async function eraseToken({ secretWriter }: AdminPorts, repository: Repository, 
   for (const value of ['disconnecting', 'disconnected']) await secretWriter.put(getSecretName(repository, use), value);
 }
 
-async function checkIdentity(store: Store, { tenant, id, url, provider }: Identity): Promise<void> {
+/** Returns the URL of a repository as it is stored. */
+export const normalizeRepositoryUrl = (url: string): string => `${new URL(url).origin}/${parseGitUrl(url)?.project}`;
+
+/** Throws `InvalidInput` if a mapping leaves the repository, or the URL is that of something inside one. */
+export function assertValidRepository({ url, provider, mappings }: ConnectRepositoryRequest): void {
+  const outside = mappings?.find((mapping) => resolveMapping(mapping).length === 0);
+  if (outside)
+    throw new MendgateError(
+      'InvalidInput',
+      `the mapping of ${outside.cluster}/${outside.namespace} has a path outside the repository`,
+      'Give `path` relative to the root of the repository, and `values` relative to `path`.',
+    );
   const segments = parseGitUrl(url)?.project.split('/') ?? [];
   if (provider === 'gitlab' ? segments.includes('-') : segments.length !== 2)
     throw new MendgateError(
@@ -208,6 +213,9 @@ async function checkIdentity(store: Store, { tenant, id, url, provider }: Identi
       `${url} is not the address of a repository`,
       'Remove the branch and path from the URL.',
     );
+}
+
+async function checkIdentity(store: Store, { tenant, id, url }: Identity): Promise<void> {
   const { error } = RepositoryId.safeParse(id);
   if (error) throw new MendgateError('InvalidInput', `invalid ID: ${formatIssues(error)}`, 'Use an ID such as deploy.');
   const conflict = (await listRepositories(store, tenant)).find((other) =>

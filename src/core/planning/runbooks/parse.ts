@@ -1,8 +1,8 @@
-import { type Document, isMap, isNode, isScalar, visit } from 'yaml';
+import { type Document, visit } from 'yaml';
 import type * as z from 'zod';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { maxRunbookLength, RunbookDefinition, type RunbookProblem } from '../../../contracts/runbooks/definition.ts';
-import { parseYamlDocument } from '../../../shared/common/parse-yaml.ts';
+import { findKeyOffset, parseYamlDocument } from '../../../shared/common/parse-yaml.ts';
 import { controlCharacters, normalizeLine } from '../../../text/text.ts';
 import { formatRunbookProblem } from '../../../views/runbooks/definition.ts';
 import { findLiteralCredential } from '../../platform/common/redaction.ts';
@@ -31,7 +31,7 @@ export function parseRunbook(source: string, guard?: CommandGuard): ParsedRunboo
     issues
       .toSorted((a, b) => Number(b.severity === 'error') - Number(a.severity === 'error'))
       .slice(0, maxProblems)
-      .map(({ severity, path, message, offset = findOffset(document, path) }) => {
+      .map(({ severity, path, message, offset = findKeyOffset(document, path) }) => {
         const { line, col } = lineCounter.linePos(offset);
         return {
           severity,
@@ -103,14 +103,4 @@ function toIssues(issue: z.core.$ZodIssue): Issue[] {
     return issue.keys.map((key) => ({ severity: 'error', path: [...issue.path, key], message: 'unknown field' }));
   const { message } = issue.code === 'invalid_key' ? (issue.issues[0] ?? issue) : issue;
   return [{ severity: 'error', path: issue.path, message }];
-}
-
-/** Returns the position of a field's key or, if it is missing, of its closest parent. */
-function findOffset(document: Document, path: readonly PropertyKey[]): number {
-  if (path.length === 0) return 0;
-  const parent = document.getIn(path.slice(0, -1), true);
-  const node = isMap(parent)
-    ? parent.items.find(({ key }) => isScalar(key) && key.value === path.at(-1))?.key
-    : document.getIn(path, true);
-  return (isNode(node) ? node.range?.[0] : undefined) ?? findOffset(document, path.slice(0, -1));
 }

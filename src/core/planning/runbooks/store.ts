@@ -84,7 +84,7 @@ export function listVersions(
 
 type SaveOptions = Omit<SaveRunbookRequest, 'source' | 'select'> &
   Partial<Pick<RunbookVersion, 'citations'>> &
-  Pick<Runbook, 'origin' | 'limitedTo'>;
+  Pick<Runbook, 'origin'>;
 
 /**
  * Stores YAML as the next version of the runbook that it names. The active version does not change.
@@ -165,7 +165,7 @@ export async function buildVersion(
 }
 
 /** Editors and Git change line endings, which must not create a version. */
-function normalizeSource(text: string): string {
+export function normalizeSource(text: string): string {
   const source = text
     .replace(/^\uFEFF/, '')
     .replace(/\r\n?/g, '\n')

@@ -19,7 +19,8 @@ import { loadRun, loadState, type ManifestRef } from './reports.ts';
 
 type ManifestPorts = Pick<Ports, 'store' | 'clock'>;
 
-const defaultIntervalMinutes = 5;
+/** How often a manifest runs if it names no interval. */
+export const defaultIntervalMinutes = 5;
 const maxManifests = 50;
 /** These keep a manifest within one item, and a run within the timeout of its function. */
 const limits = { services: 200, browserProbes: 20, timeoutSeconds: 30, bytes: 150_000 };
@@ -61,8 +62,7 @@ export async function saveManifest(
   request: SaveManifestRequest,
   precondition?: Precondition,
 ): Promise<Stored<StoredManifest>> {
-  const manifest = parseManifest(request.source, 'manifest', {});
-  assertStorable(manifest);
+  const manifest = parseStorableManifest(request.source);
   const key = keys.manifest(tenant, manifest.name);
   await commit(store, { tenant, incident: tenantLogId }, async () => {
     const stored = await loadItem(store, schemas.manifest, key);
@@ -88,7 +88,9 @@ export async function saveManifest(
   return requireManifest(store, { tenant, manifest: manifest.name });
 }
 
-function assertStorable(manifest: ServiceManifest): void {
+/** Parses a manifest, or throws `InvalidInput` if it is invalid or cannot be stored. */
+export function parseStorableManifest(source: string): ServiceManifest {
+  const manifest = parseManifest(source, 'manifest', {});
   const probes = manifest.services.flatMap(listProbes);
   const reject = (problem: string, hint = 'Split it into several manifests.') =>
     new MendgateError('InvalidInput', `a stored manifest cannot have ${problem}`, hint);
@@ -100,6 +102,7 @@ function assertStorable(manifest: ServiceManifest): void {
     throw reject(`a timeout above ${limits.timeoutSeconds} seconds`, 'Lower timeoutSeconds.');
   const exposed = manifest.services.find((service) => findLiteralCredential(listProbes(service)));
   if (exposed) throw reject(`a credential, and ${exposed.name} has one`, `Replace it with \${secret:NAME}.`);
+  return manifest;
 }
 
 /** Deletes a manifest. The next sweep has its alerts resolved and its reports deleted. */

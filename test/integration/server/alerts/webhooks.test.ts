@@ -147,7 +147,7 @@ describe('webhooks', () => {
     ['an invalid ID', { ...newWebhook, id: 'dog.secret' }, /^id: /],
     ['an unknown source', { ...newWebhook, source: 'cats' }, /^source: /],
     ['an invalid header name', { ...newWebhook, auth: { kind: 'header', header: 'x: y' } }, /^auth\.header: /],
-    ['a client-supplied secret', { ...newWebhook, secret: 'webhook.alertmanager' }, /secret/],
+    ['a short secret', { ...newWebhook, secret: 'webhook.dog' }, /secret/],
   ])('rejects %s', async (_, body, pattern) => {
     const server = await startTestServer();
     const before = server.rowCounts();

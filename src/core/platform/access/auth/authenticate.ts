@@ -1,6 +1,6 @@
 import type { Route } from '../../../../contracts/api/routes/registry.ts';
 import type { Principal } from '../../../../contracts/auth/principal.ts';
-import type { TokenScope } from '../../../../contracts/auth/scopes.ts';
+import { configurationReads, type TokenScope } from '../../../../contracts/auth/scopes.ts';
 import { type Token, toCallerCredential } from '../../../../contracts/auth/token.ts';
 import { isSignInOverdue, signInIntervalDays, type User } from '../../../../contracts/auth/user.ts';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
@@ -96,7 +96,8 @@ export function authorizeRoute(principal: Principal, route: Route): Principal {
   );
 }
 
-function assertScope(scopes: readonly TokenScope[], { scope }: Route): void {
+function assertScope(scopes: readonly TokenScope[], { id, scope }: Route): void {
+  if (scopes.includes('configuration') && configurationReads.includes(id)) return;
   if (scope === undefined)
     throw new MendgateError(
       'Forbidden',

@@ -44,7 +44,8 @@ export function buildWebhookHeaders(webhook: Pick<Webhook, 'auth'>, secret: stri
 export const compileMapping = (mapping: string): Expression =>
   compileExpression(namedMappings.get(mapping)?.expression ?? mapping, ['payload']);
 
-function validateSettings(
+/** Throws `InvalidInput` if a webhook cannot have this mapping or secret. */
+export function assertWebhookSettings(
   { source, auth }: Pick<Webhook, 'source' | 'auth'>,
   { mapping, secret }: UpdateWebhookRequest,
 ): void {
@@ -55,12 +56,8 @@ function validateSettings(
       `Write a CEL expression, or use the source generic with one of: ${mappingNames}.`,
     );
   if (mapping) compileMapping(mapping);
-  if (secret && auth.kind !== 'signature')
-    throw new MendgateError(
-      'InvalidInput',
-      'secret: only a signing secret can be supplied',
-      'Omit it to use a generated secret.',
-    );
+  if (secret && auth.kind === 'sns')
+    throw new MendgateError('InvalidInput', 'secret: an SNS webhook has none', 'Omit it.');
 }
 
 /** Webhook IDs are unique across tenants. These name the default webhooks, and the alerts that have no webhook. */
@@ -85,7 +82,7 @@ export async function addWebhook(
   { tenant, by, input }: { tenant: string; by: Actor; input: CreateWebhookRequest },
 ): Promise<WebhookCredentials> {
   const { store, clock } = ports;
-  validateSettings(input, input);
+  assertWebhookSettings(input, input);
   if (builtInIds.includes(input.id)) await assertPrimaryTenant(store, tenant, `use the webhook ID ${input.id}`);
   await assertClusterOwner(store, tenant, listClusters(input));
   const webhook: Webhook = { ...input, tenant, secret: `${webhookSecretPrefix}${input.id}` };
@@ -118,12 +115,13 @@ export async function addWebhook(
 /**
  * Loads a webhook.
  *
- * @throws MendgateError `NotFound` if the tenant has no such webhook.
+ * @throws MendgateError `NotFound` if the tenant has no such webhook, with the `reason` `removed` if it had one.
  */
 export async function requireWebhook(store: Ports['store'], tenant: string, id: string): Promise<Stored<Webhook>> {
   const stored = await requireItem(store, schemas.webhook, keys.webhook(id), `webhook ${id}`);
   if (stored.value.tenant === tenant && stored.value.status !== 'removed') return stored;
-  throw new MendgateError('NotFound', `webhook ${id} not found`, 'Check the ID against the corresponding list.');
+  const extra = stored.value.tenant === tenant ? { reason: 'removed' } : {};
+  throw new MendgateError('NotFound', `webhook ${id} not found`, 'Check the ID against the corresponding list.', extra);
 }
 
 /** Returns the ETag of a webhook's settings. */
@@ -134,6 +132,8 @@ interface WebhookUpdate {
   by: Actor;
   id: string;
   input: UpdateWebhookRequest;
+  /** Whether a new secret makes the earlier ones stop working at once. */
+  revoke?: boolean;
   precondition?: Precondition;
 }
 
@@ -144,7 +144,7 @@ interface WebhookUpdate {
  */
 export async function updateWebhook(
   ports: WebhookPorts,
-  { tenant, by, id, input, precondition }: WebhookUpdate,
+  { tenant, by, id, input, revoke = false, precondition }: WebhookUpdate,
 ): Promise<Stored<Webhook>> {
   const { store, clock } = ports;
   const { secret: givenSecret, ...settings } = input;
@@ -153,13 +153,13 @@ export async function updateWebhook(
     await assertVersion(store, precondition, { tenant, type: 'webhook', name: id, etag: getWebhookEtag(stored) });
     const { source, auth, secret, secretHashes, status } = stored.value;
     const next = { id, tenant, source, auth, secret, secretHashes, status, ...settings };
-    validateSettings(stored.value, input);
+    assertWebhookSettings(stored.value, input);
     await assertClusterOwner(store, tenant, listClusters(input));
     const { cluster = null, clusters = null, mapping = null } = settings;
     const detail = { cluster, clusters, mapping, rotated: givenSecret !== undefined };
     return {
       output: null,
-      writes: [updateItem(schemas.webhook, stored, givenSecret ? admitSecret(next, givenSecret, false) : next)],
+      writes: [updateItem(schemas.webhook, stored, givenSecret ? admitSecret(next, givenSecret, revoke) : next)],
       log: [{ at: clock.now(), actor: by, event: 'webhook_updated', subject: id, detail }],
     };
   });

@@ -105,6 +105,17 @@ export async function requireCredentialOfType(
   );
 }
 
+/** Throws `Unprocessable` if a connection names an IAM role that the tenant may not use. */
+export function assertOwnRole(tenant: string, spec: NamedConnection['spec']): void {
+  const prefix = getTargetRolePrefix(tenant);
+  if (spec.type === 'aws' && spec.roleArn !== undefined && !spec.roleArn.includes(`:role/${prefix}`))
+    throw new MendgateError(
+      'Unprocessable',
+      `the name of the role must start with "${prefix}"`,
+      `Create a role such as ${prefix}runbooks.`,
+    );
+}
+
 /**
  * Creates or replaces a connection.
  *
@@ -118,13 +129,7 @@ export async function putConnection(
 ): Promise<NamedConnection> {
   const { store } = ports;
   const { tenant, name } = change;
-  const prefix = getTargetRolePrefix(tenant);
-  if (spec.type === 'aws' && spec.roleArn !== undefined && !spec.roleArn.includes(`:role/${prefix}`))
-    throw new MendgateError(
-      'Unprocessable',
-      `the name of the role must start with "${prefix}"`,
-      `Create a role such as ${prefix}runbooks.`,
-    );
+  assertOwnRole(tenant, spec);
   // A data source is a file on the server, and can name a local database or sign in as the server's user.
   if (spec.type === 'odbc') await assertPrimaryTenant(store, tenant, "use the server's ODBC data sources");
   const { type, readOnly, shared, credential = null } = spec;

@@ -148,7 +148,8 @@ const listOwned = ({ scopes, connections }: Project): string[] => [
   ...connections.map((name) => `connection ${name}`),
 ];
 
-function assertNoOverlap(project: Project, others: readonly Project[]): void {
+/** Throws `Conflict` if another project owns one of a project's scopes or connections. */
+export function assertNoOverlap(project: Project, others: readonly Project[]): void {
   const wanted = new Set(listOwned(project));
   for (const other of others) {
     const taken = listOwned(other).find((name) => wanted.has(name));
