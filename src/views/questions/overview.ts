@@ -39,14 +39,15 @@ export const describeReplicas = ({ workloads, readyWorkloads: count }: QuestionO
 
 function describeFindings({ cluster, subjects, findings, otherFindings, gaps }: QuestionOverview): string[] {
   const wasExamined = cluster !== undefined || subjects.length > 0;
-  const nothing = gaps.length > 0 ? 'The rules found no fault in what they could read.' : 'The rules found no fault.';
+  const nothing =
+    gaps.length > 0 ? 'The rules found no fault in what they could read.' : 'The rules found no fault here.';
   return [
     ...findings.flatMap(({ object, title, evidence }) => [
       addPeriod(`${formatResource(object)}: ${title}`),
       ...evidence.map((line) => `> ${line.from}: ${formatCitedLine(line)}`),
     ]),
     ...(findings.length === 0 && wasExamined ? [nothing] : []),
-    ...(otherFindings > 0 ? [`${formatCount(otherFindings, 'finding')} about other objects.`] : []),
+    ...(otherFindings > 0 ? [`The rules have ${formatCount(otherFindings, 'finding')} about other objects.`] : []),
   ];
 }
 

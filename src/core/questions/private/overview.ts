@@ -59,17 +59,16 @@ export function buildOverview(
   const visible = keepFirst(diagnosis.findings, ({ object, cause }) => `${toTargetKey(object)} ${cause.id}`).filter(
     ({ object }) => isResourceInScope(scope, object),
   );
-  const findings = visible
-    .filter(({ object, affected }) => [object, ...affected].some(isRelevant))
-    .slice(0, limits.findings)
-    .map(({ object, cause, evidence }) => ({
-      object,
-      title: cause.title,
-      evidence: evidence
-        .filter(isVisible)
-        .slice(0, limits.evidence)
-        .map(({ from, message, note }) => ({ from, message, note })),
-    }));
+  const related = visible.filter(({ object, affected }) => [object, ...affected].some(isRelevant));
+  const involved = related.flatMap(({ object, affected }) => [object, ...affected]);
+  const findings = related.slice(0, limits.findings).map(({ object, cause, evidence }) => ({
+    object,
+    title: cause.title,
+    evidence: evidence
+      .filter(isVisible)
+      .slice(0, limits.evidence)
+      .map(({ from, message, note }) => ({ from, message, note })),
+  }));
 
   const relevant = history.changes.filter(({ object }) => isRelevant(object));
   const { single, installed } = splitInstalled(relevant);
@@ -85,6 +84,7 @@ export function buildOverview(
     otherFindings: visible.length - findings.length,
     observations: (diagnosis.observations ?? [])
       .filter((item) => isVisible(item) && isResourceInScope(scope, item.resource))
+      .filter(({ resource }) => isRelevant(resource) || involved.some((item) => isSameTarget(item, resource)))
       .slice(0, limits.observations),
     changes: { ...report, omitted: report.omitted + (single.length > 0 ? installed.length : 0) },
     gaps: [...new Set([...gaps, ...unread])].slice(0, limits.gaps),

@@ -50,6 +50,7 @@ describe('without a model', () => {
     expect((await ask(server, 'And SEARCH?', thread)).overview).toMatchObject({
       subjects: [{ name: 'search' }],
       findings: [],
+      observations: [],
       otherFindings: 1,
     });
     expect((await ask(server, 'Is anything wrong?')).overview).toMatchObject({
