@@ -60,8 +60,10 @@ export function AnsweredQuestion({ question }: { question: PrivateQuestion }): R
 const Overview = ({ overview }: { overview: QuestionOverview }): ReactNode => (
   <SpaceBetween size="s">
     {describeOverview(overview).map((part) => (
-      <div key={part.label}>
-        <Box variant="awsui-key-label">{part.label}</Box>
+      <div key={part.label + part.lines[0]}>
+        <Box variant="awsui-key-label">
+          <InlineText text={part.label} />
+        </Box>
         {renderPart(part, overview)}
       </div>
     ))}
@@ -85,7 +87,7 @@ function renderPart({ shows, lines, hasQuotes }: OverviewPart, { changes, incide
       </Box>
     ) : (
       <div key={line}>
-        <Sentence text={line} maxLength={600} />
+        <Sentence text={line} maxLength={1000} />
       </div>
     ),
   );

@@ -4,6 +4,7 @@ import { Resource } from '../common/resource.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { CitedLine } from '../diagnosis/evidence.ts';
 import { Observation } from '../diagnosis/observation.ts';
+import { Note } from '../notes/note.ts';
 
 /** What a question outside an incident is about. */
 export const QuestionTopic = z.strictObject({
@@ -29,6 +30,8 @@ export const QuestionOverview = QuestionTopic.extend({
   observations: z.array(Observation),
   /** The incidents that have not ended. */
   incidents: z.array(z.strictObject({ id: z.string(), title: z.string() })),
+  /** The team's notes, as they were then. */
+  notes: z.array(Note),
   /** Those of the last day. */
   changes: ChangeReport,
   /** What could not be read. */

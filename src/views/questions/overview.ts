@@ -12,6 +12,7 @@ import type { Entry } from '../decision/section.ts';
 import { formatCitedLine } from '../diagnosis/evidence.ts';
 import { formatWithResource } from '../diagnosis/observation.ts';
 import { shortenIncidentId } from '../incidents/overview.ts';
+import { describeNotes } from '../notes/notes.ts';
 
 /** Says what a question was taken to be about, so that the asker can correct it. */
 export function describeTopic({ cluster, subjects, isDefault, otherClusters }: QuestionTopic): string[] {
@@ -69,7 +70,7 @@ export function describeChanges({ changes: { items, omitted, gaps, until } }: Qu
 /** A part of an overview. `shows` names the field for which the console has a richer form than its lines. */
 export type OverviewPart = Entry & { shows?: 'incidents' | 'changes' };
 
-/** Lists the parts of an overview that follow its topic. Their labels fit the CLI's column. */
+/** Lists the parts of an overview that follow its topic. */
 export const describeOverview = (overview: QuestionOverview): OverviewPart[] =>
   [
     {
@@ -79,6 +80,7 @@ export const describeOverview = (overview: QuestionOverview): OverviewPart[] =>
     },
     { label: 'Seen', lines: overview.observations.map(formatWithResource) },
     { label: 'Incident', shows: 'incidents' as const, lines: describeIncidents(overview) },
+    ...describeNotes(overview.notes),
     { label: 'Changes', shows: 'changes' as const, lines: describeChanges(overview) },
     { label: 'Unknown', lines: overview.gaps.map(addPeriod) },
   ].filter(({ lines }) => lines.length > 0);

@@ -11,7 +11,7 @@ import type { Ports } from '../../platform/ports/ports.ts';
 import { authenticateAgain } from '../../questions/asker.ts';
 import { listAnswers } from '../../questions/private/threads.ts';
 import { loadQuestion } from '../../questions/store.ts';
-import { sanitize } from '../sanitize.ts';
+import { sanitize, sanitizeLines } from '../sanitize.ts';
 
 /** Slack allows 3,000 characters in a block. */
 const maxTextLength = 2900;
@@ -31,7 +31,7 @@ export async function showAnswerInSlack(
   const site = ports.site.getConfig().url?.replace(/\/$/, '');
   const paragraphs = listEntries(answered)
     .filter(({ lines }) => lines.length > 0)
-    .map(({ label, lines }) => [`${label}:`, ...lines.map(sanitize)].join('\n'));
+    .map((entry) => [`${sanitize(entry.label)}:`, ...sanitizeLines(entry)].join('\n'));
   await ports.channels.replyInSlack({ tenant, credential }, recipient, {
     text: truncateText(paragraphs.join('\n\n'), maxTextLength),
     ...(site && { link: { label: 'See the evidence, or open an incident', url: `${site}/ask/${thread}` } }),

@@ -14,6 +14,7 @@ import { canApprove } from '../../approvals/approvers.ts';
 import { type Section, toSection } from '../../llm/investigation/budget.ts';
 import { collectTopicObservations } from '../../llm/investigation/context.ts';
 import { answerQuestion } from '../../llm/investigation/question.ts';
+import { toNoteSections } from '../../llm/investigation/team.ts';
 import { sanitizeReply } from '../../llm/investigation/validate.ts';
 import { readConfiguration } from '../../llm/unknown-names.ts';
 import { scopeRequestPorts } from '../../platform/access/tenancy/scoped-ports.ts';
@@ -68,6 +69,7 @@ const toFallbackNote = (reason: string): string =>
 /** The model gets the findings with the rest of the diagnosis, from which logs are removed if they may not be sent. */
 const toSections = (overview: QuestionOverview): Section[] => [
   ...toSection('notice', 'topic', describeTopic(overview), { share: 500 }),
+  ...toNoteSections(overview.notes),
   ...toSection('cluster', 'replicas', describeReplicas(overview), { share: 500 }),
   ...toSection('context', 'open incidents', describeIncidents(overview), { share: 400 }),
   ...toSection('cluster', 'changes of the last day, newest first', describeChanges(overview), { share: 2000 }),

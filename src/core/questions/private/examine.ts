@@ -8,7 +8,13 @@ import { type ClusterStateRecord, formatQuery } from '../../../contracts/diagnos
 import type { Diagnosis } from '../../../contracts/diagnosis/diagnosis.ts';
 import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
 import type { QuestionOverview } from '../../../contracts/llm/overview.ts';
-import { canAccessProject, findOwningProject, getProjectLimit } from '../../../contracts/tenancy/project.ts';
+import type { Note } from '../../../contracts/notes/note.ts';
+import {
+  canAccessProject,
+  findOwningProject,
+  getCallerScope,
+  getProjectLimit,
+} from '../../../contracts/tenancy/project.ts';
 import { formatCount } from '../../../text/text.ts';
 import { describeGaps } from '../../../views/changes/history.ts';
 import { formatIncidentTitle } from '../../../views/incidents/overview.ts';
@@ -22,6 +28,8 @@ import { listRecordedChanges } from '../../incidents/changes.ts';
 import { openResource } from '../../incidents/collect/readers.ts';
 import { openReadContext, type ReadTarget } from '../../llm/investigation/reads/open.ts';
 import { limitRecord, type ToolContext } from '../../llm/investigation/reads/reader.ts';
+import { listNotes } from '../../notes/lookup.ts';
+import { isAbout } from '../../notes/subjects.ts';
 import { listProjects } from '../../platform/access/tenancy/projects.ts';
 import { keepFirst } from '../../platform/common/keep-first.ts';
 import type { Store } from '../../platform/ports/storage.ts';
@@ -37,6 +45,7 @@ const maxNamespaces = 5;
 const maxSubjects = 10;
 const maxSearchedIncidents = 50;
 const maxIncidents = 3;
+const maxNotes = 5;
 
 const getNamespace = (subject: Resource) => (isAwsResource(subject) ? undefined : (subject.namespace ?? subject.name));
 
@@ -88,7 +97,9 @@ export async function examineTopic(
   const changes =
     regions.length > 0 ? await listAccountChanges(ports.store, tenant, regions, at) : listRecordedChanges(record);
   const incidents = await listOpenIncidents(ports.store, tenant, topic);
-  return { context, overview: { ...buildOverview(topic, context.subject, record, changes), incidents } };
+  const overview = buildOverview(topic, context.subject, record, changes);
+  const notes = selectNotes(await listNotes(ports.store, getCallerScope(user)), overview);
+  return { context, overview: { ...overview, incidents, notes } };
 }
 
 function limitTopic(topic: FoundTopic): FoundTopic {
@@ -144,6 +155,20 @@ async function listAccountChanges(store: Store, tenant: string, regions: readonl
   );
   const changes: Change[] = histories.flatMap((history) => history.changes);
   return { changes, gaps: describeGaps(histories.flatMap(({ gaps }) => gaps)) };
+}
+
+/** Selects the notes on what is named or failing, and then the others in a named namespace or cluster. */
+function selectNotes(
+  notes: readonly Note[],
+  overview: Pick<QuestionOverview, 'cluster' | 'subjects' | 'findings'>,
+): Note[] {
+  const { cluster, subjects, findings } = overview;
+  const resources = [...subjects, ...findings.map(({ object }) => object)];
+  const isInside = (note: Note) =>
+    note.cluster === cluster &&
+    (subjects.length === 0 || subjects.some(({ kind, name }) => kind === 'Namespace' && name === note.namespace));
+  const direct = notes.filter((note) => resources.some((item) => isAbout(note, cluster, item)));
+  return [...new Set([...direct, ...notes.filter(isInside)])].slice(0, maxNotes);
 }
 
 async function listOpenIncidents(store: Store, tenant: string, { cluster, subjects }: FoundTopic) {

@@ -35,7 +35,7 @@ export function buildOverview(
   { scope, diagnosis }: InvestigationSubject,
   record: ClusterStateRecord,
   history: { changes: Change[]; gaps: string[] },
-): Omit<QuestionOverview, 'incidents'> {
+): Omit<QuestionOverview, 'incidents' | 'notes'> {
   const { subjects } = topic;
   const cluster = createClusterState(record);
   const isRelevant = createRelevanceTest(cluster, subjects);

@@ -13,7 +13,7 @@ import { startDemoServer, startOutage } from '../../../support/server/demo.ts';
 import { expectProblem, type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
 import { askPrivately, clientFor, readThread, sendQuestion } from '../../../support/server/private-questions.ts';
 import { answerWithFix, getDetails, startServerWithLlm } from '../../../support/server/reasoning.ts';
-import { administer, type Client } from '../../../support/server/tenancy.ts';
+import { administer, type Client, shop } from '../../../support/server/tenancy.ts';
 import { findPendingApproval, tenant } from '../../../support/server/test-server.ts';
 
 const ask = (server: HttpTestServer, text: string, thread?: string) =>
@@ -78,12 +78,14 @@ describe('with a model', () => {
 
   test('the answer cites what was read, and a follow-up continues the conversation', async () => {
     const { server, requests } = await startServerWithLlm({ question: explain });
+    await administer(server, 'POST', '/notes', { ...shop, workload: 'cart', text: 'It warms its cache at noon.' });
     const { thread, answer } = await ask(server, 'Why does cart restart? password=hunter2hunter2');
     expect(answer).toMatchObject({
       text: 'Its limit is low. [1]',
       sources: [{ from: 'deployment/shop/cart', message: expect.stringContaining('64Mi') }],
     });
     expect(JSON.stringify(requests)).not.toContain('hunter2');
+    expect(requests[0]?.messages[0]?.text).toContain('It warms its cache at noon.');
     expect(JSON.stringify(requests[0]?.body).length).toBeLessThan(12_000);
 
     await ask(server, 'Since when?', thread);

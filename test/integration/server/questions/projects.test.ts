@@ -94,6 +94,8 @@ async function setUp(shopScopes = listShopProjects('demo')[0]?.scopes.slice(0, 2
   );
   await administer(server, 'POST', '/projects', { id: 'SHOP', scopes: shopScopes });
   await administer(server, 'POST', '/projects', { id: 'HR', scopes: [{ ...shop, ...payroll }] });
+  for (const workload of ['ledger', undefined])
+    await administer(server, 'POST', '/notes', { ...shop, ...payroll, workload, text: `Ask the ${canary} first` });
   /** Asks, and returns all that the model was sent and the user is shown. */
   async function ask(client: Client, text: string, thread?: string) {
     const first = requests.length;
@@ -158,6 +160,7 @@ test.for([
   }
   expect((await ask(hal, 'Is ledger healthy?')).overview).toMatchObject({
     subjects: [{ name: 'ledger' }],
+    notes: [{ namespace: 'payroll' }, { workload: 'ledger' }],
     incidents: [{ title: expect.stringContaining(canary) }],
   });
 });
