@@ -126,6 +126,16 @@ describe('with a model', () => {
     expect(await server.incident()).toMatchObject({ title: 'Fix cart', namespace: 'shop', workload: 'cart' });
   });
 
+  test('logs are shown to the asker, and not to a model that may not be sent any', async () => {
+    const { server, requests } = await startServerWithLlm(
+      {},
+      { config: (config) => ({ ...config, llm: { ...config.llm, sendLogs: false } }) },
+    );
+    expect(toText(await ask(server, 'Why does cart restart?'))).toContain('connection refused');
+    expect(requests).toHaveLength(1);
+    expect(JSON.stringify(requests)).not.toMatch(/connection refused|warming cache/);
+  });
+
   test('the overview is the answer if the model fails', async () => {
     const { server } = await startServerWithLlm({ question: () => ({ status: 401 }) });
     const question = await ask(server, 'Why does cart restart?');
