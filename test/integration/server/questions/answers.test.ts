@@ -13,6 +13,7 @@ import { startDemoServer, startOutage } from '../../../support/server/demo.ts';
 import { expectProblem, type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
 import { askPrivately, clientFor, readThread, sendQuestion } from '../../../support/server/private-questions.ts';
 import { answerWithFix, getDetails, startServerWithLlm } from '../../../support/server/reasoning.ts';
+import { startReleaseServer, versions } from '../../../support/server/releases.ts';
 import { administer, type Client, shop } from '../../../support/server/tenancy.ts';
 import { findPendingApproval, tenant } from '../../../support/server/test-server.ts';
 
@@ -40,6 +41,13 @@ describe('without a model', () => {
     const broken = await ask(server, `What changed in ${namespace} today?`);
     expect(toText(broken)).toMatch(/Health: .*Incident: .*Changes: .*PAYMENT_MODE/s);
     expect(broken.overview?.gaps).toEqual([]);
+  });
+
+  test('a change has the verdict on its release', async () => {
+    const server = await startReleaseServer();
+    server.release('cart', versions.harmless);
+    await server.waitForVerdict('cart');
+    expect(toText(await ask(server, 'How did the release of cart go?'))).toMatch(/1\.5\.0.*release healthy/);
   });
 
   test('a follow-up keeps the topic until it names another, and a pod stands for its workload', async () => {
