@@ -161,6 +161,12 @@ describe('a change is undone', () => {
     },
   );
 
+  test('on a table that is at its new limit, as soon as one request is throttled', () => {
+    const use = { ConsumedWriteCapacityUnits: stepAt(1, 240, 120), WriteThrottleEvents: stepAt(1, undefined, 1) };
+    const carts = changed(table({}, use), 1, { writeCapacity: 50 }, { writeCapacity: 2 });
+    expect(explain('WriteThrottleEvents', carts).undo).toEqual(['writeCapacity']);
+  });
+
   test('on the consumer of a queue with a backlog', () => {
     const worker = changed(
       named('worker', lambda({}, { Invocations: stepAt(onset, 50, undefined) })),

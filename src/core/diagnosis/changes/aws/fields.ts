@@ -131,6 +131,7 @@ function isReached(component: AwsComponent, change: StandingChange, field: Field
   const wasHealthyAfter = wasHealthy(component, change, component.condition.workedUntil);
   // Requests that wait for a failing server reach any limit, and a higher one would send that server more.
   if (wasHealthyAfter && !isStopped && findFailedCall(component)) return false;
+  if (failsAtSetting(component, field)) return true;
   const own = component.signals.filter(({ role }) => role === 'throttles' || (role === 'capacity' && isStopped));
   const isFailing = component.errors.length > 0 || listSymptoms(component).some(({ role }) => role === 'errors');
   const explainsBacklog = isStopped || (!isFailing && !wasHealthyAfter);
@@ -144,10 +145,15 @@ function isReached(component: AwsComponent, change: StandingChange, field: Field
   );
 }
 
+/** Whether the metric that a setting caps is at that limit, and requests fail in the way that the limit makes them. */
+const failsAtSetting = ({ signals }: Pick<AwsComponent, 'signals'>, { path }: FieldDiff): boolean =>
+  signals.some(({ failsAtLimit, limit }) => failsAtLimit && isJsonEqual(limit?.path, path));
+
 /** Whether a limit was lowered to about what was in use. Without a metric of that, whether it was at least halved. */
 function isTight({ view, signals }: AwsComponent, change: StandingChange, field: FieldDiff): boolean {
   const { limits, caps } = getSetting(view, field);
   if (limits === undefined || !isLowered(field)) return false;
+  if (failsAtSetting({ signals }, field)) return true;
   if (limits.includes('throttles')) return signals.some(({ role, isWorse }) => role === 'throttles' && isWorse);
   const used = median((view.metrics[caps?.signal ?? ''] ?? []).filter(({ at }) => at < change.at));
   const limit = Number(field.after);
