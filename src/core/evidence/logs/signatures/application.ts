@@ -70,7 +70,7 @@ export const applicationSignatures: readonly ErrorSignature[] = [
   ),
   ...defineLocalSignatures(
     'flag-unknown',
-    /(?:unknown|unrecognized|unrecognised|invalid|illegal|unsupported|bad|no such|undefined|unexpected) (?:(?:command[- ]line|long|short|shorthand) )?(?:flag|option|argument|switch|parameter|command)s?(?: found| --)?[:=]? {0,2}["'`[]?(?<name>-{0,2}[A-Za-z][\w.-]{0,80})/i,
+    /(?:unknown|unrecognized|unrecognised|invalid|illegal|unsupported|bad|no such|undefined|unexpected) (?:(?:command[- ]line|long|short|shorthand) )?(?:flag|option|argument|switch|parameter|command)s?(?: found| --)?[:=]? {0,2}["'`[]?(?![\w.-]{1,80}" for "-)(?<name>-{0,2}[A-Za-z][\w.-]{0,80})/i,
     /flag provided but not defined: (?<name>-{1,2}[\w.-]{1,80})|unrecognized arguments: (?<name2>\S{1,80})|Unrecognized VM option '(?<name3>[^']{1,80})|unknown variable '(?<name4>[^'=]{1,80})|unknown shorthand flag: '(?<name5>\w)'/i,
   ),
   ...defineLocalSignatures(

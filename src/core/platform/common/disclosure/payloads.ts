@@ -4,6 +4,7 @@ import type { Span } from '../../../../text/spans.ts';
 import { isSentenceWord } from '../secrets/words.ts';
 import {
   isAboutCredential,
+  isAboutSettings,
   isCredentialLabel,
   isDescriptiveLabel,
   isMessage,
@@ -22,8 +23,8 @@ const structure = /\{[^{}]*(?:\}|$|(?=\{))|(?<=^|\})[^{}]*\}|\bmap\[.*\]|(?<=\w)
 /** One or two settings in a sentence are what the sentence is about. */
 const maxSettings = 2;
 
-/** The form of most names of tables, queues and services. A passphrase usually has more words. */
-const compoundName = /^[a-z\d]+(?:_[a-z\d]+)+$|^[a-z]+-(?:[a-z]+|v?\d{1,2})$/;
+/** The form of most names of tables, queues, services, classes and constants. A passphrase usually has more words. */
+const nameForm = /^[a-z\d]+(?:_[a-z\d]+)+$|^[a-z]+-(?:[a-z]+|v?\d{1,2})$|^(?:[A-Z][a-z]+){2,}$|^[A-Z]+$/;
 
 interface Field {
   name: string;
@@ -66,17 +67,17 @@ function listFields(text: string): Field[] {
   return fields;
 }
 
-/** Finds the values of fields, except those that say what failed, where or how. */
+/** Finds the values of credentials. Among credentials or settings, it finds all that do not say what failed, where or how. */
 export function findFieldValues(text: string): Span[] {
   const fields = listFields(text);
   const isSensitive = isAboutCredential(text);
-  const isPayload = fields.length > maxSettings || isSensitive;
+  const hasSettings = isAboutSettings(text);
   const isEvidence = ({ name, value, span, isDumped }: Field): boolean => {
     if (/^keys?$/i.test(name) && !isSensitive && !/denied|rejected|invalid|\b40[13]\b/i.test(text)) return true;
     if (isCredentialLabel(name)) return isSentenceWord(value) || (isSelfEvident(value) && !/^\d{5,}$/.test(value));
-    if (!(isPayload || isDumped) || isSelfEvident(value) || isSentenceWord(value) || /^[a-z]{1,4}$/i.test(value))
+    if (!isSensitive && (!hasSettings || !(isDumped || fields.length > maxSettings) || nameForm.test(value)))
       return true;
-    if (!isSensitive && compoundName.test(value)) return true;
+    if (isSelfEvident(value) || isSentenceWord(value) || /^[a-z]{1,4}$/i.test(value)) return true;
     const isBlamed = /(?:invalid|unknown|unsupported|unrecognized)(?: \w+)?:? $/i.test(
       text.slice(0, text.lastIndexOf(name, span[0])),
     );
@@ -98,6 +99,7 @@ export function* findItems(text: string): Generator<Span> {
   for (const { 0: whole, index } of text.matchAll(sequence)) {
     const before = text.slice(Math.max(0, index - 60), index);
     const isRow = /\b(?:values|contains) ?$/i.test(before);
+    if (!isRow && !isSensitive && !isAboutSettings(text) && !/^\[["']/.test(whole)) continue;
     if (!isRow && !/^\{[^,]*$/.test(whole) && beforeNames.test(before) && !isAboutCredential(before)) continue;
     const isLogin = /\w$/.test(before) && isAboutCredential(before.split(/[ .]/).at(-1) ?? '');
     const isRecord = /\b[A-Z]\w+$/.test(before) && /^\((?:[^\s,=]+, ?){2,}[^\s,=]+\)$/.test(whole);
@@ -116,15 +118,21 @@ export function* findItems(text: string): Generator<Span> {
       const isNamed = /[:=>] ?[bu]?\\?["'`]$/.test(whole.slice(0, start)) || /^\\?["'`] ?[:=]/.test(whole.slice(end));
       const isListed = quoted === undefined ? isData : isData || /, ?[bu]?\\?["'`]$/.test(whole.slice(0, start));
       if (!isListed || isNamed || position < first || isSelfEvident(value)) continue;
-      if (compoundName.test(value) && !isSensitive) continue;
+      if (nameForm.test(value) && !isSensitive) continue;
       if (previous === 'error' || (isMessage(value) && !isRow && !isLogin)) continue;
-      if (!(previous.startsWith('-') && isDescriptiveOption(previous))) yield [index + start, index + end];
+      if (!(previous.startsWith('-') && isHarmlessOption(previous, isSensitive))) yield [index + start, index + end];
     }
   }
 }
 
-/** The short options are those with which most clients take a host, a user, a database, a namespace or a file. */
-const isDescriptiveOption = (option: string): boolean => /^-[hHuUdnfo]$/.test(option) || isDescriptiveLabel(option);
+/**
+ * A long option says what its value is. The short ones are those with which most clients take a host, a user, a
+ * database, a namespace or a file.
+ */
+const isHarmlessOption = (option: string, isSensitive: boolean): boolean =>
+  /^-[hHuUdnfo]$/.test(option) ||
+  isDescriptiveLabel(option) ||
+  (!isSensitive && option.startsWith('--') && !isCredentialLabel(option));
 
 const option = /(?<=^|[\s"'`])(--[a-z][\w-]{1,60}|-[A-Za-z]{1,12}) (?:"([^"]*)"|'([^']*)'|([^\s"'`,;-][^\s"'`,;]*))/dg;
 /** The arguments of a command that an error quotes, after its program and its subcommand. */
@@ -133,13 +141,14 @@ const quotedCommand =
 
 /** Finds the arguments of command lines. */
 export function* findArguments(text: string): Generator<Span> {
+  const isSensitive = isAboutCredential(text);
   for (const { 1: name = '', indices } of text.matchAll(option)) {
     const span = indices?.findLast(Boolean) ?? [0, 0];
     const value = text.slice(...span).replace(/[.:)\]]+$/, '');
-    if (!isDescriptiveOption(name) && !isSelfEvident(value) && !isSentenceWord(value))
+    if (!isHarmlessOption(name, isSensitive) && !isSelfEvident(value) && !isSentenceWord(value))
       yield [span[0], span[0] + value.length];
   }
-  for (const { 2: line = '', indices } of text.matchAll(quotedCommand)) {
+  for (const { 2: line = '', indices } of isSensitive ? text.matchAll(quotedCommand) : []) {
     for (const { 0: word, index } of line.matchAll(/(?<=^|\s)(?<!(?:^|\s)-\S+ )[^\s=-][^\s=]*(?!\S)/g)) {
       const start = (indices?.[2]?.[0] ?? 0) + index;
       if (!isSelfEvident(word) && !isSentenceWord(word)) yield [start, start + word.length];

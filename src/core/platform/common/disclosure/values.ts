@@ -4,9 +4,16 @@ import type { Span } from '../../../../text/spans.ts';
 import { blankIgnoredText } from '../secrets/find-secrets.ts';
 import { findUnknownValues } from '../secrets/forms.ts';
 import { classifyName } from '../secrets/names.ts';
-import { blankPublicForms } from '../secrets/standard-forms.ts';
+import { blankPublicForms, isUuid } from '../secrets/standard-forms.ts';
 import { isOptionName, isSentenceWord, withoutTerms } from '../secrets/words.ts';
-import { isAboutCredential, isCredentialLabel, isDescriptiveLabel, isMessage, isSelfEvident } from './vocabulary.ts';
+import {
+  isAboutCredential,
+  isCredentialLabel,
+  isDescriptiveLabel,
+  isMessage,
+  isNoun,
+  isSelfEvident,
+} from './vocabulary.ts';
 
 const getTextBefore = (text: string, index: number): string => text.slice(Math.max(0, index - 100), index);
 
@@ -17,54 +24,61 @@ function getLabel(text: string, index: number): string {
   return /^(?:id|code)$/i.test(label) ? `${qualifier}_${label}` : label;
 }
 
-const publicIdentifiers = [
-  // An incident, an abbreviated commit, a memory address, a code of an error or a resource of a cloud provider
-  /^(?:01[\dA-HJKMNP-TV-Z]{14,24}|[\da-f]{7,12}|0x[\da-f]+|[A-Z]{1,8}-?\d{3,8}|(?:i|vol|sg|subnet|vpc|eni|ami|snap|pvc|fs)-[\da-f-]+)$/,
-  // A pod, a member of a class, a file, a host, or a version
-  /^[a-z][a-z\d-]*-[b-df-hj-np-tv-z\d]{5}$|^[\w$.]+(?:Error|Exception)\w*$|^[\w$-]+(?:\.[\w$-]+)*\.[A-Za-z][A-Za-z_$]+$|^(?:@?[a-z-]+@)?v?\d+\.\d+[\w.+-]*$/,
-  // A name with a number or a date, such as that of a migration
-  /^(?:[A-Za-z]*\d*_+)+[A-Za-z]+$|^\d+-[A-Za-z-]+$/,
-];
+/** Whether a noun introduces a value. After the name of a credential, as in `password attempt`, it is part of that name. */
+function followsNoun(text: string, index: number): boolean {
+  const [, qualifier = '', noun = ''] = /(?:(\S+) )?(?<![\w-])(\w+) \\?["'`]?$/.exec(getTextBefore(text, index)) ?? [];
+  return isNoun(noun) && !isAboutCredential(qualifier);
+}
+
+/** A ULID, a memory address, a resource of a cloud provider, or the name of a file, a host or a member of a class. */
+const publicIdentifier =
+  /^(?:01[\dA-HJKMNP-TV-Z]{14,24}|0x[\da-f]+|(?:i|vol|sg|subnet|vpc|eni|ami|snap|pvc|fs)-[\da-f-]+|[\w$-]+(?:\.[\w$-]+)*\.[A-Za-z][A-Za-z_$]+)$/;
+/** A generated key has at least this many characters, which are 64 bits in hexadecimal. */
+const minKeyLength = 16;
+
+/** Whether a value can be a generated key, or mixes characters as only a password does. Anything shorter or plainer is a name. */
+function canBeKey(value: string): boolean {
+  if (value.length <= 200 && (isOptionName(value) || publicIdentifier.test(value))) return false;
+  const random = (value.match(/[A-Za-z\d]+/g) ?? []).filter((part) => /\d/.test(withoutTerms(part)) && /\D/.test(part));
+  const isMixed = /[a-z]/.test(value) && /[A-Z]/.test(value);
+  return isUuid(value) || isMixed || /[!#%^*]/.test(value) || random.join('').length >= minKeyLength;
+}
 
 /** An error that looks something up by its identifier. A parser or a shell can have been given anything. */
 const failedLookup =
   /\bno such|(?<!: |command )\bnot (?:found|exist|present|an? )|n't (?:find|exist)|\b(?:cannot|not|unable to) (?:find|locate|resolve)|\b(?:unknown|unresolved|missing|duplicate|already|in use|locked|conflict)/i;
 /** What grants access to whoever knows its identifier. */
-const capability = /\b(?:keys?|sessions?|sid|licen[cs]e|invit\w+|nonce|ticket|code|link)\b|hook|:\/\//i;
-/** A member of a numbered series, where a sentence names a place or an actor, as in `on backup01`. */
-const isNumberedHost = (value: string, before: string): boolean =>
-  /^[a-z]+\d{1,3}[a-z]?(?::\d{2,5})?$/.test(value) &&
-  /(?:\b(?:on|at|in|from|by|via|(?<!(?:set|changed) )to) |@)["']?$/.test(before);
+const capability = /\b(?:keys?|sessions?|sid|licen[cs]e|invit\w+|nonce|ticket|code|link|acl)\b|hook|:\/\//i;
+/** A server that refuses a request can repeat its credential, after any word. */
+const refusal = /\b(?:40[13]|denied|rejected|refused|forbidden)\b/i;
 
 /**
- * Finds the values that are neither words nor numbers, unless the text says what they identify: by a label, or because
- * its only such value is what a lookup has failed on.
+ * Finds the values that can be keys, unless the text says what they identify: by a label, or because its only such value
+ * is what a lookup has failed on.
  */
 export function findOpaqueValues(text: string): Span[] {
+  const isSensitive = isAboutCredential(text);
   const spans = [...findUnknownValues(blankPublicForms(blankIgnoredText(text)), '')].flatMap(([start, end]): Span[] => {
     const value = text.slice(start, end).replace(/[.!?]+$/, '');
-    const isPublic = value.split(/(?:[/:]|%2f)+/i).every((part) => isOptionName(part) || isPublicIdentifier(part));
-    const isNamed = isDescriptiveLabel(getLabel(text, start)) || isNumberedHost(value, getTextBefore(text, start));
-    return isPublic || isNamed ? [] : [[start, start + value.length]];
+    const isNamed =
+      isDescriptiveLabel(getLabel(text, start)) || (!isSensitive && !refusal.test(text) && followsNoun(text, start));
+    return isNamed || !value.split(/(?:[/:]|%2f)+/i).some(canBeKey) ? [] : [[start, start + value.length]];
   });
   const [value = '', ...others] = new Set(spans.map((span) => text.slice(...span)));
   const isIdentifier = others.length === 0 && /^[a-z\d_./-]+$/.test(value);
   const clause = text.split(/[,;.] /).find((part) => part.includes(value)) ?? '';
-  return isIdentifier && failedLookup.test(clause) && !capability.test(text) && !isAboutCredential(text) ? [] : spans;
+  return isIdentifier && failedLookup.test(clause) && !capability.test(text) && !isSensitive ? [] : spans;
 }
 
 /** All that precedes the host of a URL, whatever its scheme, and the password in an address that has no scheme. */
 const userInfo = [
-  /:\/\/([^\s/"'?#]{1,400})@(?!sha256:)/dg,
+  /:\/\/([^\s/"'?#]{1,400}|[\w.-]{0,64}:(?!\d+\b)[^/"'@]{1,100})@(?!sha256:)/dg,
   /\w(?<!secret|mailto):(?!secret:|\/\/)([^\s:/@]{1,200})@(?!sha256:)[\w(]/dg,
 ];
 
 /** Finds the credentials in addresses. A user's name can be a token too. */
 export const findUserInfo = (text: string): Span[] =>
   userInfo.flatMap((pattern) => [...text.matchAll(pattern)].map(({ indices }): Span => indices?.[1] ?? [0, 0]));
-
-const isPublicIdentifier = (part: string): boolean =>
-  part.length <= 200 && (/^(?:\d*|[a-z-]{1,30})$/.test(part) || publicIdentifiers.some((form) => form.test(part)));
 
 const quotations = [
   /(?<![\w"])"([^"]+)"(?!\w)/dg,
@@ -73,10 +87,10 @@ const quotations = [
   /[«„「]([^»“」]+)/dg,
 ];
 /** A word outside quotes. Chinese and Japanese have no space after a colon. */
-const bareWord = /(?<=^|[\s([<=：]|[^ -~]:)(?:(?![^ -~]:)[^\s"'`=(){}[\]<>,;：])+(?![^\s)\]>,;])/g;
+const bareWord = /(?<=^|[\s([<=：]|[^ -~]:)(?:(?![^ -~]:)[^\s"'`=(){}[\]<>,;：])+(?![^\s)\]>,;'"])/g;
 /** What ends the name of a credential and announces its value. */
 const beforeCredential =
-  /(?:(?:passw(?:or[dt]|d)|pass(?:phrase|code)?|pwd?|pin|psk|t?otp|community(?: string)?|mnemonic|phrase|kennwort|wachtwoord|contraseña|senha|mot de passe|пароль|パスワード|密码|密钥|비밀번호)(?<!\w{2}(?:pin|pass))|(?:with|using|tried|invalid|wrong|bad|incorrect|rejected|default)(?: \w+){0,2} (?:token|secret|credentials?|(?:api|access|master|shared|licen[cs]e|signing|encryption)[ _-]?key)|(?:recovery|unseal) key|(?:client|shared|signing|webhook|jwt) secret|[a-z]_(?:secret|token)|identified by|api[ _-]?key|(?:verification|recovery|backup|access|mfa|2fa) code)(?: (?:is|was|of|value|provided|given|used|supplied|has been|(?:set|reset|changed) to|for(?: \w+)? \S+(?=:| is | was )))*(?:[:：]? [([<]?|(?<![ -~])[:：])$/i;
+  /(?:(?:passw(?:or[dt]|d)|pass(?:phrase|code)?|pwd?|pin|psk|t?otp|community(?: string)?|mnemonic|phrase|seed(?=:)|kennwort|wachtwoord|contraseña|senha|mot de passe|пароль|パスワード|密码|密钥|비밀번호)(?<!\w{2}(?:pin|pass))|(?:with|using|tried|invalid|wrong|bad|incorrect|rejected|default)(?: \w+){0,2} (?:token|secret|credentials?|(?:api|access|master|shared|licen[cs]e|signing|encryption)[ _-]?key)|(?:recovery|unseal) key|(?:client|shared|signing|webhook|jwt) secret|[a-z]_(?:secret|token)|identified by|api[ _-]?key|(?:verification|recovery|backup|access|mfa|2fa) code)(?: (?:is|was|of|value|provided|given|used|supplied|has been|(?:set|reset|changed) to|for(?: \w+)? \S+(?=:| is | was )))*(?:[:：]? [([<]?|(?<![ -~])[:：])$/i;
 /** What announces the value of a credential that the text has named before. */
 const beforeValue = /\b(?:got|expected|received|tried|sent|using|value|supplied|provided|given|presented):? $/i;
 /** What announces a place or a subject. */
@@ -93,7 +107,10 @@ export function* findPossibleCredentials(text: string): Generator<Span> {
     if (isSelfEvident(value) || /^(?:Secrets?|secrets)$/.test(label) || value.includes('secret:')) return true;
     if (missingEntry.test(text) && /^(?:secret|key|KeyError)$/i.test(label)) return true;
     if (isCredentialLabel(label)) return false;
-    const isCompared = /^(?:expected|actual|got|want)$/i.test(label) && !/issuer|audience|scope|alg/i.test(text);
+    // Code joins words like this, as in `PasswordEncoder`.
+    if (/^[A-Za-z][a-z]+(?:[A-Z][a-z]+)+$/.test(value)) return true;
+    const isCompared =
+      /^(?:expected|actual|got|received|want)$/i.test(label) && !/issuer|audience|scope|alg/i.test(text);
     return (isDescriptiveLabel(label) && !isCompared) || beforeName.test(getTextBefore(text, start));
   };
   for (const { 1: value = '', indices } of quotations.flatMap((pattern) => [...text.matchAll(pattern)])) {
@@ -104,7 +121,9 @@ export function* findPossibleCredentials(text: string): Generator<Span> {
       isMessage(value) &&
       !isCredentialLabel(getLabel(text, start)) &&
       !beforeCredential.test(getTextBefore(text, start - 1));
-    if (!isKey && !isCredentialName && !isSentence && !isName(value.replace(/\\$/, ''), start)) yield [start, end];
+    const isNamed = followsNoun(text, start) && !hasCredentialForm(value, '');
+    if (!isKey && !isCredentialName && !isSentence && !isNamed && !isName(value.replace(/\\$/, ''), start))
+      yield [start, end];
   }
   for (const { 0: token, index } of text.matchAll(bareWord)) {
     const value = token.replace(/[.:?]+$/, '');

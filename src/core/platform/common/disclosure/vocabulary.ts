@@ -23,7 +23,7 @@ const descriptiveLabels = toSet(`level lvl severity logger caller source src com
   group shard bucket object resource job task worker pool lock tenant project org env environment profile realm vhost
   user username login role account principal client issuer iss audience aud scope subject cn permission policy rule
   mode sslmode format encoding charset locale timezone tz currency algorithm alg strategy feature model template name id
-  uid uuid request trace span transaction order expected actual got want limit max min size count label selector taint
+  uid uuid request trace span transaction order expected actual got received want limit max min size count label selector taint
   team owner repo repository branch alertname interface unit certificate cert mechanism backoff command cmd program
   kid storage store cache gateway proxy vendor sku product category plan tier variant language lang country platform arch
   os runtime dialect codec compression transport listener sink exporter processor pipeline workflow step check probe
@@ -48,6 +48,19 @@ export function isDescriptiveLabel(label: string): boolean {
   return isKnown && !isCredentialLabel(label);
 }
 
+/** Nouns that say nothing about their value, or that name what grants access to whoever knows it. */
+const emptyNouns = /^(?:str|string|text|literal|nonce|invit\w+|ticket|link|coupon|voucher)$/i;
+
+/**
+ * Whether a word in a sentence is a common noun, and so says what the value after it is. Every trade has its own nouns,
+ * so this excludes the words that are none: those of grammar, verbs and proper names.
+ */
+export const isNoun = (word: string): boolean =>
+  /^(?:[a-z]{2,}|[A-Z]{2,5})$/.test(word) &&
+  !emptyNouns.test(word) &&
+  !isCredentialLabel(word) &&
+  (!isSentenceWord(word) || /(?:ion|ity)s?$/.test(word));
+
 /** Whether a value reads like a sentence, or like the name of an error such as `invalid_grant`. */
 export const isMessage = (value: string): boolean =>
   value.includes(' ')
@@ -58,10 +71,17 @@ export const isMessage = (value: string): boolean =>
         .some((word) => isCommonErrorWord(word) && !/\d/.test(word));
 
 const credentialTopic =
-  /passw|pass_?(?:phrase|code)|\b(?:pwd?|pass|pin|t?otp|psk|seed|mnemonic|hmac|creds?|log ?(?:in|on)|sign[ -]?in|bind(?!: (?:address|permission|cannot))|community|sasl|unseal|salt|401|connect (?:using|with))\b|_(?:pass|pwd?|key)\b|secret(?!:)|credential|(?<!unexpected )token|\bauth(?:\b|enticat)|unauthori[sz]ed|(?:api|access|licen[cs]e|master|signing|encryption|private|shared|account|recovery)[ _-]?key|(?:verification|recovery|backup|access|mfa|2fa) code|identified by|\baes\b|decrypt|keystore|signature|cookie|kennwort|wachtwoord|contraseña|senha|mot de passe|пароль|パスワード|密码|密钥|비밀번호/i;
+  /passw|pass_?(?:phrase|code)|\b(?:pwd?|pass|pin|t?otp|psk|seed(?=:| phrase)|mnemonic|hmac|creds?|log ?(?:in|on)|sign(?:[ -]?in)?|ldap(?:_?bind)?|community|sasl|unseal|unlock|salt(?!-)|401|connect (?:using|with))\b|_(?:pass|pwd?|key)\b|secret(?!:)|credential|(?<!(?:unexpected|unrecognized) )token(?!iz)|\bauth(?:\b|_|enticat)|\bkey\b.{0,60}\b(?:bytes|bits|length)\b|unauthori[sz]ed|(?:api|access|licen[cs]e|master|signing|encryption|private|shared|account|recovery)[ _-]?key|(?:verification|recovery|backup|access|mfa|2fa) code|identified by|\baes\b|decrypt|keystore|signature|cookie|kennwort|wachtwoord|contraseña|senha|mot de passe|пароль|パスワード|密码|密钥|비밀번호/i;
 
-/** Whether a text is about a credential, so that any value in it can be one. A word inside a name does not count. */
-export const isAboutCredential = (text: string): boolean => credentialTopic.test(removeNames(text));
+/** Whether a text is about a credential, so that any value in it can be one. A word inside a name counts only at its end. */
+export const isAboutCredential = (text: string): boolean =>
+  credentialTopic.test(removeNames(text).replace(/(?<=[a-z])(?=[A-Z][a-z]+\b)/g, ' '));
+
+const settingsTopic =
+  /config|setting|properties|connect|\b(?:env|dsn|opt(?:ion)?s|flags|headers|args|argv|params|host|addr|user(?:name)?)\b/i;
+
+/** Whether a text shows how a program is set up or connects. A credential is kept beside the address that it is for. */
+export const isAboutSettings = (text: string): boolean => settingsTopic.test(text);
 
 const selfEvidentForms = [
   // A switch, a missing value, or what is left of a masked one

@@ -9,7 +9,8 @@ const finders = [findFieldValues, findItems, findArguments, findOpaqueValues, fi
  * Replaces the data in a line of text with ellipses, and keeps what states the failure.
  *
  * Masking hides what it recognizes as a secret, and no list of forms is complete. A message leaves Mendgate's access
- * control, so it keeps a value only if its form, its label or its place in the sentence shows that it is evidence.
+ * control, so a value that can be a key, or that is printed among credentials or settings, is kept only if its form, its
+ * label or its place in the sentence shows that it is evidence.
  *
  * @param line - Redacted text of at most a few thousand characters.
  */

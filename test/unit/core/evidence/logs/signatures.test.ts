@@ -316,6 +316,11 @@ test.each([
   expect(extractLogSignals(line, '2026-03-03T10:00:00.000Z').map(({ kind }) => kind)).not.toContain('command-missing');
 });
 
+test('the invalid value of a flag is not an unknown flag', () => {
+  const line = 'Error: invalid argument "marzipan" for "--db-password" flag: must be read from a file';
+  expect(extractLogSignals(line, collectedAt).map(({ kind }) => kind)).not.toContain('flag-unknown');
+});
+
 test('a URL is not a missing file', () => {
   const line = 'npm error 404 Not Found - GET https://registry.example.com/@acme%2fui-kit - Not found';
   expect(extractLogSignals(line, collectedAt).map(({ kind }) => kind)).not.toContain('file-missing');
