@@ -53,7 +53,7 @@ export interface DemoCluster {
  * - There is one node with unlimited capacity. Containers fail only as described by `AppRequirements`. Volumes
  * and Secrets always exist, and exec probes always pass. ConfigMaps are simulated only in a namespace that has some, and
  * a pod reads them once, when it is created.
- * - Only an application with `traffic` has request metrics, and its load does not reach other workloads.
+ * - Only an application with `traffic` has request and CPU metrics, and its load does not reach other workloads.
  * Only one with `hasAccessLog` logs its requests, and keeps just the latest of them.
  * - Restart back-off is shorter. Containers without a memory limit are never OOMKilled, and a leak takes the same time
  * to reach any limit.

@@ -9,6 +9,8 @@ export interface Load {
   /** The requests beyond the capacity of the ready pods. */
   timeouts: number;
   readyPods: number;
+  /** The CPU usage of one ready pod. */
+  cores: number;
   latencyMs: number;
 }
 
@@ -22,6 +24,8 @@ export interface Traffic {
 /** A request that has waited this long fails. */
 export const timeoutMs = 2000;
 const idleLatencyMs = 40;
+/** The CPU that a pod needs for all the requests that it can serve, which is also its limit. */
+const maxCores = 0.5;
 const rampMs = 60_000;
 
 /** Spreads the demand over the pods that are ready at each time. Undefined if the application has no `traffic`. */
@@ -43,7 +47,8 @@ export function getTraffic(
     const capacity = readyPods * traffic.perPod;
     // As in an M/M/1 queue, the wait is inversely proportional to the spare capacity.
     const latencyMs = Math.min(timeoutMs, idleLatencyMs / Math.max(0, 1 - demand / capacity));
-    return { demand, timeouts: Math.max(0, demand - capacity), readyPods, latencyMs };
+    const cores = maxCores * Math.min(1, demand / capacity);
+    return { demand, timeouts: Math.max(0, demand - capacity), readyPods, cores, latencyMs };
   };
   return { since, getLoad };
 }
@@ -51,7 +56,7 @@ export function getTraffic(
 const samples = 120;
 const minHistoryMs = 40 * 60_000;
 
-/** Returns the request rate, latency and success rate of a Deployment's Service, if it has `traffic`. */
+/** Returns the request rate, latency, success rate and CPU usage of a Deployment, if it has `traffic`. */
 export function renderRequestSeries(
   controller: ControllerContext,
   { object }: DeploymentRecord,
@@ -65,14 +70,15 @@ export function renderRequestSeries(
   const loads = Array.from({ length: samples }, (_, index) => now - (samples - 1 - index) * stepMs).map(
     (at) => [Math.floor(at / 1000), traffic.getLoad(at)] as const,
   );
-  const toSeries = (name: string, read: (load: Load) => number): MetricSeries => ({
+  const toSeries = (name: string, read: (load: Load) => number, digits = 0): MetricSeries => ({
     name,
     labels: { namespace, service },
-    values: loads.map(([seconds, load]) => [seconds, Math.round(read(load))]),
+    values: loads.map(([seconds, load]) => [seconds, Number(read(load).toFixed(digits))]),
   });
   return [
     toSeries('requests_per_second', ({ demand }) => demand),
     toSeries('request_latency_p90_milliseconds', ({ latencyMs }) => latencyMs),
     toSeries('request_success_percent', ({ demand, timeouts }) => 100 * (1 - timeouts / demand)),
+    toSeries('cpu_cores', ({ cores }) => cores, 3),
   ];
 }

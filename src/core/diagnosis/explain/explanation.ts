@@ -1,5 +1,6 @@
 import { isAwsResource } from '../../../contracts/common/resource.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
+import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { Observation } from '../../../contracts/diagnosis/observation.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
@@ -53,6 +54,8 @@ export interface Explanation {
   evidence: readonly Evidence[];
   facts: object;
   recommendations: readonly Recommendation[];
+  /** The actions that would help if an inference is right. They are planned only on request. */
+  options?: AnalysisResult['options'];
 }
 
 /** Looks for one kind of explanation. */
@@ -107,6 +110,7 @@ export function toResult({
   evidence,
   facts,
   recommendations,
+  options,
 }: Explanation): RuleResult {
   return {
     category: cause.category ?? 'cause',
@@ -119,6 +123,7 @@ export function toResult({
       evidence: evidence.map(toCitedLine),
       facts: omitUndefined(facts),
       recommendations: recommendations.map((item) => ({ ...item })),
+      ...(options && { options }),
       failureStats: { restarts: 0, longestGapSeconds: 0 },
     },
   };

@@ -18,13 +18,14 @@ import { getDependencyEdges } from '../../evidence/graph/edges.ts';
 import { getActivity, type LogLine, readContainerLogs } from '../../evidence/logs/container-log.ts';
 import { hasKind } from '../../evidence/logs/error-kinds.ts';
 import { compareRates } from '../../evidence/logs/rates.ts';
+import { toMetricEvidence } from '../../evidence/metrics/degraded-workload.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { listMainErrors, listNeighbors } from '../graph/component.ts';
 import { isWorkload, type Workload } from '../graph/workload.ts';
 import { addEvidence } from '../hypothesis.ts';
 import type { Failure } from '../locate.ts';
 import { isWorkloadFailure, quoteObservations, type RunningFailure, type WorkloadFailure } from './explanation.ts';
-import { minDemandFactor } from './overload.ts';
+import { findRise } from './overload.ts';
 import { compareReplicas } from './replicas.ts';
 
 type Option = NonNullable<AnalysisResult['options']>[number];
@@ -163,7 +164,8 @@ function describeUse(
     })[0];
 }
 
-function stopClient(cluster: ClusterState, view: WorkloadView): Option | undefined {
+/** Returns the action that ends the connections of a client. */
+export function stopClient(cluster: ClusterState, view: WorkloadView): Option | undefined {
   const target = toTarget(view);
   if (view.kind === 'Pod') return { id: 'pod.evict', target, params: { pods: [view.name] } };
   if (!view.kind.endsWith('Job')) return { id: 'workload.scale', target, params: { replicas: 0 } };
@@ -174,14 +176,21 @@ function stopClient(cluster: ClusterState, view: WorkloadView): Option | undefin
 
 const isRequest = ({ status, request }: LogLine): boolean => status !== undefined && request?.upstream === undefined;
 
-/** Lists the failing workloads that log more requests than before. Retries look the same. */
+/** Traffic varies by less than this. */
+const minDemandFactor = 2;
+
+/** Lists the failing workloads that get more requests than before, by their metrics or their log. Retries look the same. */
 const listBusy = ({ cluster, source, relays, callee, onset }: WorkloadFailure): Lead[] =>
-  [source, ...relays].flatMap(({ view }) => {
+  [source, ...relays].flatMap((workload) => {
+    const { view } = workload;
+    const option = doubleReplicas(callee?.component ?? source);
+    const measured = findRise(workload, 'requests_per_second');
+    if (measured) return { evidence: toMetricEvidence(view, [measured])[0], option };
     const rates = compareRates(readContainerLogs(cluster, view), onset, isRequest);
     if (!rates?.before || rates.after < minDemandFactor * rates.before) return [];
     const [after, before] = [rates.after, rates.before].map((rate) => Math.round(60 * rate));
     const message = `requests rose to ${after} a minute, from ${before} before the failure`;
-    return { evidence: { from: citeObject(view), message }, option: doubleReplicas(callee?.component ?? source) };
+    return { evidence: { from: citeObject(view), message }, option };
   });
 
 const doubleReplicas = ({ resource: target, view }: Workload): Option | undefined =>

@@ -28,7 +28,7 @@ import { listStatedReasons } from './stated-reason.ts';
 
 /** The errors that mean that a server has understood its client and said no, with what the server then does. */
 const refusals: Partial<Record<LogSignalKind, string>> = {
-  'authentication-failed': 'requires credentials that its client does not send',
+  'authentication-failed': 'refuses the login of its client',
   'access-denied': 'denies access to its client',
   'read-only': 'rejects the writes of its client',
   'rate-limited': 'limits the request rate of its client',

@@ -1262,7 +1262,7 @@ describe('a change that may have been intended', () => {
 
   it.each<[string, Release]>([
     [
-      'requires credentials',
+      'refuses the login',
       { changed: 'orders', logs: {}, crashes: { front: 'ERROR orders:80: NOAUTH Authentication required.' } },
     ],
     ['refuses requests with status 403', { changed: 'front', logs: { front: [answer(403)] } }],

@@ -21,7 +21,7 @@ export const clientBlocksDependency = defineLocalizedCause({
   title: 'A client is holding up a shared dependency',
   summary: 'is holding up a shared dependency',
   explains: ['database.connections-exhausted', 'workload.connections-exhausted', 'pod.probe-too-aggressive'],
-  // `shouldStop` is set if the evidence identifies the client, and the failing requests do not need it.
+  // `shouldStop` is set if the database names the client, and the failing requests do not need it.
   facts: { dependency, shouldStop: z.boolean() },
   recommendations: ['job.suspend', 'pod.evict', 'workload.scale', 'escalate'],
   fixes: stopWorkload.map(({ action, derive }) => ({

@@ -406,7 +406,13 @@ describe('a slow workload whose request rate has risen', () => {
       undefined,
       overloaded,
     ],
-    ['is not overloaded by the retries of its only caller', [rate('web', 10), rate('cart', 30)], undefined, network],
+    ['is not overloaded below its CPU limit', [rate('web', 30), rate('cart', 30), cpu(0.4)], undefined, network],
+    [
+      'is not overloaded by the retries of its only caller',
+      [rate('web', 10), rate('cart', 30), cpu(0.5)],
+      undefined,
+      network,
+    ],
     ['is not overloaded by requests that were held up', [burst], undefined, network],
     [
       'is not overloaded if it loses packets and works no harder',
@@ -419,6 +425,17 @@ describe('a slow workload whose request rate has risen', () => {
     const calls = [{ from: 'web', to: 'cart', namespace: 'shop', ...(p90Milliseconds && { p90Milliseconds }) }];
     const record = stateWithTelemetry(objects, { metrics: [...latencies, ...metrics], calls });
     expect(summarize(record).found).toEqual([expected]);
+  });
+
+  test('gets more replicas only as an option if no limit is reached', () => {
+    const record = stateWithTelemetry(objects, {
+      metrics: [...latencies, rate('cart', 30)],
+      calls: tracedCalls(['web', 'cart']),
+    });
+    const [finding] = diagnose(record, { namespace: 'shop' }).findings;
+    expect(finding?.analysis.options).toContainEqual(
+      expect.objectContaining({ id: 'workload.scale', target: expect.objectContaining({ name: 'cart' }) }),
+    );
   });
 });
 
