@@ -84,10 +84,12 @@ describe('message format', () => {
     for (const { email } of smtp.delivered) {
       expect(email.messageId).toBe('<abc@example.com>');
       expect([email.inReplyTo, email.references]).toEqual(['<root@example.com>', '<root@example.com>']);
-      expect(email.headers.get('auto-submitted')).toBe('auto-generated');
-      expect(email.headers.get('x-auto-response-suppress')).toBe('All');
-      expect(email.headers.get('x-mendgate-email-id')).toBe('abc');
-      expect(email.from?.value).toEqual([{ name: 'Mendgate', address: from }]);
+      expect(Object.fromEntries(email.headers.map(({ key, value }) => [key, value]))).toMatchObject({
+        'auto-submitted': 'auto-generated',
+        'x-auto-response-suppress': 'All',
+        'x-mendgate-email-id': 'abc',
+      });
+      expect(email.from).toEqual({ name: 'Mendgate', address: from });
       expect([email.cc, email.bcc, email.attachments]).toEqual([undefined, undefined, []]);
     }
     expect(smtp.delivered).toHaveLength(2);

@@ -1,5 +1,6 @@
 import type { AddressInfo } from 'node:net';
-import { type ParsedMail, simpleParser } from 'mailparser';
+import { buffer } from 'node:stream/consumers';
+import PostalMime, { type Email } from 'postal-mime';
 import { SMTPServer, type SMTPServerOptions } from 'smtp-server';
 
 export interface DeliveredEmail {
@@ -8,7 +9,7 @@ export interface DeliveredEmail {
   to: string[];
   secure: boolean;
   user: string | undefined;
-  email: ParsedMail;
+  email: Email;
 }
 export interface TestSmtpServer {
   port: number;
@@ -37,13 +38,15 @@ export async function startSmtpServer(options: SMTPServerOptions = {}): Promise<
     },
     onData(stream, session, done) {
       const { mailFrom: emailFrom, rcptTo } = session.envelope;
-      simpleParser(stream).then((mail) => {
-        if (mail.text?.includes('SPAM')) return done(smtpError(554, '5.6.0 message rejected'));
-        const from = emailFrom === false ? '' : emailFrom.address;
-        const to = rcptTo.map(({ address }) => address);
-        delivered.push({ from, to, secure: session.secure, user: session.user, email: mail });
-        done();
-      }, done);
+      buffer(stream)
+        .then(PostalMime.parse)
+        .then((mail) => {
+          if (mail.text?.includes('SPAM')) return done(smtpError(554, '5.6.0 message rejected'));
+          const from = emailFrom === false ? '' : emailFrom.address;
+          const to = rcptTo.map(({ address }) => address);
+          delivered.push({ from, to, secure: session.secure, user: session.user, email: mail });
+          done();
+        }, done);
     },
     ...options,
   });
