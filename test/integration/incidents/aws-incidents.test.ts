@@ -229,7 +229,7 @@ describe('a database refuses a password', () => {
   ])('%s', expectScreen);
 });
 
-describe('more capacity is routine only with room in the database', () => {
+describe('more capacity is routine only with room in the database or table', () => {
   const busy = (name: string, levels: Parameters<typeof database>[0], engine = 'postgres') =>
     buildReport(
       name,
@@ -246,6 +246,24 @@ describe('more capacity is routine only with room in the database', () => {
     ),
     database({ DatabaseConnections: 450 }),
   );
+  /** The table may write 6,000 units a minute. */
+  const withTable = (ConsumedWriteCapacityUnits: number) =>
+    buildReport(
+      'votes',
+      loadBalancer(slow),
+      ecsService({ cpu: step(30, 97), container: { environment: [{ name: 'TABLE', value: 'ballots' }] } }),
+      operations({
+        ListTables: { TableNames: ['ballots'] },
+        DescribeTable: {
+          Table: {
+            TableArn: toArn('dynamodb', 'table/ballots'),
+            TableStatus: 'ACTIVE',
+            ProvisionedThroughput: { ReadCapacityUnits: 100, WriteCapacityUnits: 100 },
+          },
+        },
+      }),
+      metrics('AWS/DynamoDB', { TableName: 'ballots' }, { ConsumedWriteCapacityUnits }),
+    );
 
   test.each<Case>([
     [
@@ -261,6 +279,13 @@ describe('more capacity is routine only with room in the database', () => {
       'ecs.scale',
     ],
     ['concurrency against connections', throttled, [/\[Review\]/, /450 of about 828 connections/], 'aws.set'],
+    [
+      'tasks against the capacity of a table',
+      withTable(4500),
+      [/\[Review\]/, /ballots has room for only 2 of the 4 tasks.*provisioned write capacity/],
+      'ecs.scale',
+    ],
+    ['tasks with room in a table', withTable(600), [/\[Routine\]/], 'ecs.scale'],
     ['tasks with room', busy('forum', { DatabaseConnections: 40, CPUUtilization: 20 }), [/\[Routine\]/], 'ecs.scale'],
   ])('%s', expectScreen);
 });
