@@ -63,10 +63,10 @@ function DraftEditor({ name, setting, onClose }: EditorProps & { onClose(): void
   const [opened] = useState(() => toForm(versions.open(setting)));
   const form = useForm(opened, { reload: () => versions.load().then(toForm), onClose });
   const { json: text = '' } = form.typed;
-  const error = validateSettingDraft(name, text);
+  const error = validateSettingDraft(name, text)?.message;
   async function validate(source: string): Promise<EditorProblem[]> {
-    const message = validateSettingDraft(name, source);
-    return message === undefined ? [] : [{ severity: 'error', message, ...locateProblem(source, message) }];
+    const problem = validateSettingDraft(name, source);
+    return problem ? [{ severity: 'error', message: problem.message, ...locateProblem(source, problem) }] : [];
   }
   const isReplaying = useIsReplaying();
   return (

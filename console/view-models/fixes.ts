@@ -71,13 +71,11 @@ function listOffers(details: IncidentDetails, now: string): Fix[] {
   const alternatives = pending.flatMap((replaces) =>
     replaces.alternatives.map(({ id, title, action, solution, opinion, level }) => {
       const objection = opinion?.verdict === 'opposed' ? ` The LLM objects: ${opinion.reason}` : '';
-      const reason = solution.startsWith(`${title}.`) ? solution.slice(title.length + 1) : solution;
       const rating = level ? ` It is rated ${safetyLevelLabels[level]}.` : '';
-      const note = `${reason}${rating}${objection}`.trim();
+      const note = `${solution}${rating}${objection}`.trim();
       return { title, note, action: action.id, offer: { id, replaces } };
     }),
   );
-  const actions = incident.diagnosis?.findings.flatMap((finding) => finding.actions) ?? [];
   const rollbacks = pending
     .flatMap(({ plan, alternatives }) => [plan, ...alternatives].map(({ action }) => ({ action, plan })))
     .filter(({ action, plan }) =>
@@ -87,8 +85,7 @@ function listOffers(details: IncidentDetails, now: string): Fix[] {
   const isBusy = incident.status === 'open' || incident.status === 'running';
   const requestable = controls
     .filter(({ type }) => type === 'plan' && !isBusy)
-    .flatMap(({ id, title }) => {
-      const action = actions.find(({ message }) => message === title);
+    .flatMap(({ id, title, action }) => {
       if (action && rollbacks.some((workload) => isCoveredByRollback(action, workload))) return [];
       const note = action?.onRequest && 'Mendgate does not recommend this, but plans it if you ask.';
       return { title, note, action: action?.id, offer: { id } };

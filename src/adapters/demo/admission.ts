@@ -142,5 +142,7 @@ function throwInvalid(object: KubeObject, field: string, message: string): never
 
 /** Throws `Unavailable` for a Kubernetes feature that the demo cluster does not simulate. */
 export function throwNotSimulated(feature: string, hint: string): never {
-  throw new MendgateError('Unavailable', `not simulated: ${feature}`, `The demo cluster is a simulation: ${hint}.`);
+  throw new MendgateError('Unavailable', `not simulated: ${feature}`, `The demo cluster is a simulation: ${hint}.`, {
+    absentFrom: 'simulation',
+  });
 }

@@ -51,11 +51,12 @@ export function mapApiError(response: HttpResponse, context: RequestContext): Me
   const message = getStatusMessage(status, response);
   const { description } = context.caller;
   const isWrite = context.verb !== 'list' && context.verb !== 'get';
+  // Mendgate's demo cluster gives this reason when it is served over HTTP.
+  const extra = { status: response.status, ...(status?.reason === 'NotSimulated' && { absentFrom: 'simulation' }) };
   const createError = (
     code: 'Forbidden' | 'NotFound' | 'PreconditionFailed' | 'Unprocessable' | 'Unavailable',
     hint: string,
-  ): MendgateError =>
-    new MendgateError(code, `${context.verb} ${context.resource}: ${message}`, hint, { status: response.status });
+  ): MendgateError => new MendgateError(code, `${context.verb} ${context.resource}: ${message}`, hint, extra);
 
   if (response.status === 401)
     return createError(

@@ -294,6 +294,7 @@ const notCollectedError = (source: string, collectionError?: string): MendgateEr
         'Unavailable',
         `${source}: not in the snapshot`,
         'Use `mendgate snapshot DIR` to collect a complete snapshot.',
+        { absentFrom: 'snapshot' },
       )
     : new MendgateError(
         collectionError === 'forbidden' ? 'Forbidden' : 'Unavailable',

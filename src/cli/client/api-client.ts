@@ -50,7 +50,7 @@ export function createApiClient(options: ServerOptions): ApiClient {
         `${remedy}, or select another one with --server.`,
       );
     });
-    if (!response.ok) throw await parseErrorResponse(response, (hint) => completeCommands(hint, options, address));
+    if (!response.ok) throw await parseErrorResponse(response, commandPrefix);
     const body = await (route.response === Bytes ? response.blob() : response.json());
     return { body, etag: response.headers.get('etag') ?? undefined };
   };
@@ -74,21 +74,21 @@ function locateServer({ data, server }: ServerOptions): { address: string; token
   );
 }
 
-/** Completes the commands in a hint. The server knows neither its address nor the options that the user needs to reach it. */
-function completeCommands(hint: string, options: ServerOptions, address: string): string {
-  // With --server in the prefix, a login needs no argument.
-  const login = options.server === undefined ? `access login ${address}` : 'access login';
-  return hint
-    .replaceAll('access login URL', () => login)
-    .replaceAll('`mendgate ', () => `\`${buildCommandPrefix(options)} `);
-}
-
-/** Converts an RFC 9457 response to an error. Other responses, such as a proxy's, are mapped by HTTP status. */
-async function parseErrorResponse(response: Response, completeHint: (hint: string) => string): Promise<MendgateError> {
+/**
+ * Converts an RFC 9457 response to an error. Other responses, such as a proxy's, are mapped by HTTP status.
+ *
+ * @param prefix - Starts a command for this server. The server does not know the options that reach it.
+ */
+async function parseErrorResponse(response: Response, prefix: string): Promise<MendgateError> {
   const problem = Problem.safeParse(await response.json().catch(() => undefined));
   if (problem.success && problem.data.title in errorCodes) {
     const { title, detail, hint, type: _type, status: _status, ...extra } = problem.data;
-    return new MendgateError(title as ErrorCode, detail, completeHint(hint), extra);
+    return new MendgateError(
+      title as ErrorCode,
+      detail,
+      hint.replaceAll('`mendgate ', () => `\`${prefix} `),
+      extra,
+    );
   }
   const code =
     (Object.keys(errorCodes) as ErrorCode[]).find((name) => errorCodes[name].status === response.status) ??
@@ -97,7 +97,7 @@ async function parseErrorResponse(response: Response, completeHint: (hint: strin
     code,
     `the server returned HTTP ${response.status}`,
     code === 'Unauthorized'
-      ? completeHint('Run `mendgate access login URL`, or set MENDGATE_TOKEN to a service token.')
+      ? `Run \`${prefix} access login\`, or set MENDGATE_TOKEN to a service token.`
       : 'The response did not come from Mendgate. Check the proxy or gateway in front of it.',
   );
 }

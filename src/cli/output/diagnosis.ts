@@ -81,7 +81,7 @@ function formatHealth(
   { healthy, findings, evidenceGaps, source, omittedKinds = [], starting = [], idle }: OfflineDiagnosis,
   { at, width }: FormatOptions,
 ): string[] {
-  const snapshotNote = source === 'snapshot' ? ` Ages are relative to the snapshot, ${formatMinute(at)}.` : '';
+  const snapshotNote = source === 'snapshot' ? ` The snapshot is from ${formatMinute(at)}.` : '';
   if (idle || (healthy && starting.length > 0)) return [];
   if (healthy && omittedKinds.length === 0) return [`${colorize('green', 'Healthy')}: no problems found.`];
   if (healthy) {

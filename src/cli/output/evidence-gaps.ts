@@ -6,7 +6,6 @@ import { refersTo } from '../../views/diagnosis/provenance.ts';
 import { formatEvidence, formatTarget } from './finding.ts';
 import { type FormatOptions, formatSection, verbatim } from './screen.ts';
 import { colorize, wrap } from './terminal.ts';
-import { humanizeTimes } from './time.ts';
 
 const maxItems = 6;
 
@@ -33,7 +32,7 @@ export function formatUnexplained(gaps: readonly EvidenceGap[], options: FormatO
       const { object, symptoms } = getUnexplained(gap);
       return [
         `   ${formatTarget(object)}`,
-        ...formatSection('Symptoms', humanizeTimes(symptoms, options.at).split('\n').map(sanitizeLine), options),
+        ...formatSection('Symptoms', symptoms.split('\n').map(sanitizeLine), options),
         ...formatSection('Details', formatEvidence({ evidence: details, object }, options), verbatim(options)),
       ];
     }),

@@ -1,4 +1,3 @@
-import type { Instant } from '../../contracts/common/time.ts';
 import type { Finding, SuggestedAction } from '../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine } from '../../contracts/diagnosis/evidence.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
@@ -14,7 +13,6 @@ import { type RecommendedActionId, recommendedActions } from '../../views/diagno
 import { opinionLabel } from '../../views/llm/opinion.ts';
 import { safetyLevelLabels } from '../../views/remediation/safety.ts';
 import { type Block, type FormatOptions, toBlocks, verbatim, withoutWrapping } from './screen.ts';
-import { humanizeTimes } from './time.ts';
 
 interface ResourceEvidence {
   evidence: readonly CitedLine[];
@@ -81,9 +79,9 @@ export const formatTarget = ({ kind, namespace, name }: Target, currentNamespace
   sanitizeLine(formatResource({ kind, name, ...(namespace !== currentNamespace && { namespace }) }));
 
 /** Formats evidence lines. Unless `verbose` is set, drops redundant lines and shortens the rest. */
-export function formatEvidence({ evidence, object }: ResourceEvidence, { at, verbose }: FormatOptions): string[] {
+export function formatEvidence({ evidence, object }: ResourceEvidence, { verbose }: FormatOptions): string[] {
   if (verbose)
-    return evidence.flatMap((line) => [`${sanitizeLine(line.from)}: ${formatMessage(line, at)}`, ...formatDiff(line)]);
+    return evidence.flatMap((line) => [`${sanitizeLine(line.from)}: ${formatMessage(line)}`, ...formatDiff(line)]);
   const distinct = evidence.filter(
     ({ ref, message }, index) =>
       !redundantEventPattern.test(message) &&
@@ -93,7 +91,7 @@ export function formatEvidence({ evidence, object }: ResourceEvidence, { at, ver
   const limit = maxPrintedEvidence + evidence.filter((line) => 'quotation' in line).length;
   const visible = (distinct.length > 0 ? distinct : evidence).slice(0, limit).map((line) => {
     const source = sanitizeLine(shortenSource(line, object));
-    const text = formatMessage(line, at).replace(ownerPrefixPattern, (match, name: string) =>
+    const text = formatMessage(line).replace(ownerPrefixPattern, (match, name: string) =>
       source.includes(` ${name}-`) ? '' : match,
     );
     return line.change ? [text, ...formatDiff(line)] : [`${source === '' ? '' : `${source}: `}${shortenMessage(text)}`];
@@ -117,9 +115,8 @@ function hasOverlap(message: string, earlier: string): boolean {
   return false;
 }
 
-/** Converts timestamps to ages, except in log lines, which are quoted verbatim. */
-const formatMessage = (line: CitedLine, at: Instant): string =>
-  sanitizeLine(line.ref?.type === 'log' ? formatCitedLine(line) : humanizeTimes(formatCitedLine(line), at));
+const formatMessage = (line: CitedLine): string => sanitizeLine(formatCitedLine(line));
+
 /** Events that repeat the container status. */
 const redundantEventPattern =
   /: (?:Back-off restarting failed container|Error: (?:ImagePullBackOff|ErrImagePull|CrashLoopBackOff))/;

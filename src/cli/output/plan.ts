@@ -50,10 +50,9 @@ function listPlanHeaderBlocks(context: PlanContext, options: FormatOptions): Blo
   const { header, plan } = context;
   if (header)
     return [...listTitleBlocks(header.title, [formatContext(header)], options), ...listHeaderBlocks(header, options)];
-  const title = formatTarget(plan.target);
   return [
-    ...listTitleBlocks(title, [formatPlanLocation(context)], options),
-    ...listHeaderBlocks(describeWhy({ title, ...explainPlan(plan) }, plan), options),
+    ...listTitleBlocks(formatTarget(plan.target), [formatPlanLocation(context)], options),
+    ...listHeaderBlocks(describeWhy(explainPlan(plan), plan), options),
   ];
 }
 

@@ -71,7 +71,7 @@ export type Execution = z.infer<typeof Execution>;
 nameSchema({ Execution }, 'One run of a runbook, with the output of each step.');
 
 /** Routes for running runbooks. */
-export const executionRoutes = defineRoutes('executions', ['inventory', 'clock', 'ids', 'store'], {
+export const executionRoutes = defineRoutes('executions', ['inventory', 'clock', 'ids', 'settings', 'store'], {
   'start-execution': {
     endpoint: 'POST /api/v1/executions',
     summary: 'Run the active version of a runbook, subject to policy and approval',

@@ -30,7 +30,14 @@ export const EvidenceRef = z.discriminatedUnion('type', [
     container: z.string().optional(),
     previous: z.boolean().optional(),
   }),
-  z.strictObject({ type: z.literal('signals'), of: SignalType, namespace, name: z.string().optional() }),
+  z.strictObject({
+    type: z.literal('signals'),
+    of: SignalType,
+    namespace,
+    name: z.string().optional(),
+    /** The metric whose change the evidence states. */
+    metric: z.string().optional(),
+  }),
   z.strictObject({ type: z.literal('custom-resources'), namespace }),
   /** Without a path, it stands for all files of a snapshot. */
   z.strictObject({ type: z.literal('file'), path: z.string().optional() }),

@@ -32,8 +32,10 @@ export type Rejection = z.infer<typeof Rejection>;
 
 /** The comments that approvers are shown. The audit log also has those that did not fit. Their text is untrusted. */
 export const Comments = z.strictObject({
-  /** How many comments were made, which is an estimate after a merge. */
+  /** How many comments were made, which is an estimate after a merge. It includes `rejections`. */
   count: z.int(),
+  /** How many rejections a merge or a split has brought from other incidents. An approver must have seen them too. */
+  rejections: z.int().optional(),
   /** Oldest first. */
   latest: z.array(Comment),
 });
@@ -65,7 +67,11 @@ const countBytes = (comments: Comment[]): number => new TextEncoder().encode(JSO
 /** Adds comments to those of an incident, and keeps as many as fit. */
 export function addComments(existing: Comments | undefined, added: Comments): Comments {
   const all = [...(existing?.latest ?? []), ...added.latest].sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
-  return { count: (existing?.count ?? 0) + added.count, latest: fitRemarks(all, maxCommentsBytes, countBytes) };
+  return {
+    ...existing,
+    count: (existing?.count ?? 0) + added.count,
+    latest: fitRemarks(all, maxCommentsBytes, countBytes),
+  };
 }
 
 /**
@@ -80,18 +86,23 @@ export const countComments = (request: {
 /**
  * Copies the comments of the incident `source` for a merge or a split. Incidents that were split share comments, which
  * a merge does not repeat.
+ *
+ * @param rejections - How many rejections of other incidents stand on the receiving one afterwards.
  */
 export function copyComments(
   source: { id: string; comments?: Comments | undefined },
   existing?: Comments,
+  rejections = 0,
 ): Comments | undefined {
-  if (source.comments === undefined) return existing;
-  const missing = source.comments.latest
+  const missing = (source.comments?.latest ?? [])
     .filter((comment) => !existing?.latest.some((other) => isSameComment(comment, other)))
     .map((comment) => ({ ...comment, incident: comment.incident ?? source.id }));
-  const { count, latest } = addComments(existing, { count: missing.length, latest: missing });
+  const merged = addComments(existing, { count: missing.length, latest: missing });
   // The older comments may be shared too, so the two counts cannot be added.
-  return { count: Math.max(count, source.comments.count), latest };
+  const count = Math.max(countWritten(merged), countWritten(source.comments)) + rejections;
+  return count > 0 ? { count, ...(rejections > 0 && { rejections }), latest: merged.latest } : undefined;
 }
+
+const countWritten = (comments: Comments | undefined): number => (comments?.count ?? 0) - (comments?.rejections ?? 0);
 
 const isSameComment = (a: Comment, b: Comment): boolean => a.by === b.by && a.at === b.at && a.text === b.text;

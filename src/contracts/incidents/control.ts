@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
+import { SuggestedAction } from '../diagnosis/diagnosis.ts';
 
 /** Something that an approver can ask for now. It is derived from the incident's records, and never stored. */
 export const Control = z.strictObject({
@@ -8,6 +9,8 @@ export const Control = z.strictObject({
   id: z.string(),
   /** The title of the plan. */
   title: z.string(),
+  /** For `plan`, the action as its finding suggests it. The lasting fix of a stopgap has none. */
+  action: SuggestedAction.optional(),
 });
 export type Control = z.infer<typeof Control>;
 nameSchema({ Control }, 'A plan that an approver can roll back, keep, undo or ask for.');

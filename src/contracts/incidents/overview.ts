@@ -45,6 +45,8 @@ export const IncidentOverview = z.strictObject({
   caution: z.string().optional(),
   /** The cause as one sentence, without field paths, JSON or IDs. Without a cause, it starts with the best observation. */
   why: z.string(),
+  /** Set if `title` says all that `why` does. */
+  isWhyInTitle: z.literal(true).optional(),
   /** The IDs of the proposals that are for the cause in `why`. Any other plan has a reason of its own. */
   explainedProposals: z.array(z.string()),
   /** A sentence with the likely cause that a user has entered. It is shown before `why`. */

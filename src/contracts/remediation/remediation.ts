@@ -107,6 +107,7 @@ export const Remediation = z.strictObject({
   recovery: Recovery.optional(),
   /** The later remediation that ended the incident together with this one. */
   completedBy: z.string().optional(),
+  /** What happened to it last. While it waits, the API says instead what it waits for. */
   reason: z.string(),
   attempt: z.int().min(1),
   proposal: z.string(),
@@ -292,6 +293,8 @@ export const Proposal = z.strictObject({
   previousLapse: z.string().optional(),
   /** How often the running plan had to ask, because the kill switch was used or its approval stopped counting. */
   interruptions: z.int().optional(),
+  /** The merged incident on which the same fix was rejected. The plan then goes on only if it has begun to write. */
+  rejectedOn: z.string().optional(),
   stopRequest: StopRequest.optional(),
   /** Set once its checks have passed and it only waits for an alert to resolve. A rollback takes the locks again. */
   hasReleasedLocks: z.literal(true).optional(),

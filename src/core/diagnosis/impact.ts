@@ -12,7 +12,7 @@ import { toTarget } from '../evidence/finding.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import { listCallersOfMissingService, listConfigMapCallers, toCallerTargets } from '../evidence/graph/edges.ts';
 import { findServiceCallers } from '../evidence/graph/inferred-edges.ts';
-import { detectMetricChange, formatMetricChange } from '../evidence/metrics/changes.ts';
+import { detectMetricChange } from '../evidence/metrics/changes.ts';
 import { type MetricName, metricDefinitions } from '../evidence/metrics/definitions.ts';
 import { getNodeMetrics, getPvcMetrics, getWorkloadMetrics } from '../evidence/metrics/lookup.ts';
 import type { Metric } from '../evidence/metrics/metric.ts';
@@ -112,9 +112,9 @@ function listMetrics(cluster: ClusterState, target: Target): readonly Metric[] {
 
 /** Selects the metric that the evidence quotes first, or else one for the resource that the cause is about. */
 function selectMetric(metrics: readonly Metric[], { evidence, cause, object }: AnalysisResult): Metric | undefined {
-  const changes = metrics.flatMap((metric) => detectMetricChange(metric) ?? []);
-  const [quoted] = evidence.flatMap(({ message }) =>
-    changes.filter((change) => message.includes(formatMetricChange(change))),
+  const changes = metrics.flatMap((metric) => detectMetricChange(metric) ?? []).sort((a, b) => b.factor - a.factor);
+  const [quoted] = evidence.flatMap(({ ref }) =>
+    changes.filter(({ metric }) => ref?.type === 'signals' && ref.metric === metric.name),
   );
   const resource = object.kind === 'PersistentVolumeClaim' ? 'volume' : /memory|cpu|connections/.exec(cause.id)?.[0];
   return quoted?.metric ?? metrics.find(({ name }) => resource !== undefined && name.startsWith(resource));

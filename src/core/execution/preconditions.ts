@@ -70,7 +70,7 @@ export function toRemediationUpdate(branch: PreconditionBranch, message: string)
     case 'changed':
       return { status: 'planning', reason: message };
     case 'needs_approval':
-      return { status: 'waiting', reason: 'waiting for approval' };
+      return { status: 'waiting' };
     case 'gone':
       return { outcome: 'withdrawn', reason: `withdrawn because the problem no longer shows: ${message}` };
     case 'unknown':

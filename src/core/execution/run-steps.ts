@@ -61,14 +61,14 @@ export type Question =
 /**
  * Starts or polls the first unfinished step of a plan.
  *
- * @param obstacles - `freeze` describes a freeze, which stops only a plan that has not changed anything yet. A `lapse`
+ * @param obstacles - An `objection`, such as a freeze, stops only a plan that has not changed anything yet. A `lapse`
  * stops any plan.
  */
 export async function executeNextStep(
   ports: ExecutorPorts,
   proposal: Proposal,
   now: Instant,
-  { freeze, lapse }: { freeze: string | undefined; lapse: Lapse | undefined },
+  { objection, lapse }: { objection: string | undefined; lapse: Lapse | undefined },
 ): Promise<Continuation | ExecutionEnd | Question> {
   const { store } = ports;
   const records = await loadOperations(store, proposal, 'forward');
@@ -97,7 +97,7 @@ export async function executeNextStep(
     return records.some(mayHaveChanged)
       ? { branch: 'interrupted', question: askToContinue(proposal, index, lapse) }
       : { branch: 'stopped', message: lapse.message, done: index };
-  if (freeze !== undefined && !hasChanges) return { branch: 'refused', message: freeze, done: index };
+  if (objection !== undefined && !hasChanges) return { branch: 'refused', message: objection, done: index };
 
   if (isUserStep(proposal.plan.steps[index])) return pauseForUser({ ports, proposal, index, now });
 

@@ -1,17 +1,14 @@
-import type { ApprovalRequestView, IncidentDetails, IncidentRecords } from '../../contracts/api/incidents.ts';
-import { toMendgateError } from '../../contracts/common/errors.ts';
+import type { IncidentDetails, IncidentRecords } from '../../contracts/api/incidents.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import type { IncidentOverview } from '../../contracts/incidents/overview.ts';
-import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import type { AnyRequest } from '../../shared/remediation/request.ts';
 import { awaitsDecision } from '../../views/decision/steps.ts';
 import { toIncidentView } from '../../views/incidents/status-reason.ts';
 import { describePolicy } from '../../views/remediation/approval-reasons.ts';
-import { describeHold } from '../../views/remediation/policy.ts';
+import { toRemediationView } from '../../views/remediation/waiting.ts';
 import { toRequestFields } from '../approvals/views.ts';
 import { getAlertResource } from '../diagnosis/symptoms.ts';
-import { prepareLocks } from '../execution/locks.ts';
 import { loadIncidentOperations } from '../execution/operation-records.ts';
 import { loadEpisodes } from '../learning/memory.ts';
 import { loadRejections } from '../learning/rejections.ts';
@@ -21,14 +18,14 @@ import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { listItems, loadItem } from '../platform/store/read.ts';
 import { anyRequest, schemas } from '../platform/store/schemas.ts';
-import { findHold } from '../policy/holds.ts';
 import { isKillSwitchOn } from '../policy/kill-switch.ts';
 import { loadTemporaryChanges } from '../temporary-changes/records.ts';
 import { addSeparateTriage, deriveSummary } from './answers/triage.ts';
 import { loadIncidentChanges } from './changes.ts';
 import { listControls } from './controls/list.ts';
+import { findDelay, findOpenRequest } from './delays.ts';
 import { listEarlierAttempts } from './overview/attempts.ts';
-import type { OverviewFacts } from './overview/facts.ts';
+import { listPlans, type OverviewFacts } from './overview/facts.ts';
 import { buildOverview } from './overview/overview.ts';
 import { loadReading } from './readings.ts';
 import { listRelatedIncidents } from './related.ts';
@@ -63,7 +60,7 @@ export async function loadIncidentDetails(
 ): Promise<IncidentDetails> {
   const facts = await loadFacts(store, incident, true, present);
   const {
-    delays: _delays,
+    delays,
     related: _related,
     isKillSwitchOn: _isStopped,
     canQuote: _canQuote,
@@ -87,6 +84,12 @@ export async function loadIncidentDetails(
     ...(reasoning && { reasoning }),
     ...(summary && { summary }),
     alerts: records.alerts.map((alert) => ({ ...alert, count: counts.get(alert.fingerprint) ?? 1 })),
+    remediations: records.remediations.map((item) =>
+      toRemediationView(item, {
+        request: findOpenRequest(item, records.approvalRequests),
+        delay: delays.get(item.proposal),
+      }),
+    ),
     proposals: records.proposals.map((item) => ({ ...item, policy: item.policy && describePolicy(item.policy) })),
     approvalRequests: records.approvalRequests.map((request) =>
       awaitsDecision(request) ? { ...request, earlierAttempts: listEarlierAttempts(facts, request.proposal) } : request,
@@ -165,9 +168,14 @@ async function loadRecords(
   };
   const rejections = await loadRejections(store, incident, values(decisions));
   const requests = await Promise.all(values(approvalRequests).map(toView));
-  const waiting = values(proposals).filter(({ id }) =>
-    values(remediations).some(({ proposal, status }) => proposal === id && ['planning', 'waiting'].includes(status)),
-  );
+  const delays = new Map<string, string>();
+  for (const { remediation, proposal } of listPlans({
+    remediations: values(remediations),
+    proposals: values(proposals),
+  })) {
+    const delay = present && (await findDelay(present.ports, { incident, remediation, proposal }, requests));
+    if (delay) delays.set(proposal.id, delay);
+  }
   return {
     incident,
     alerts: values(alerts),
@@ -188,31 +196,9 @@ async function loadRecords(
     ...(checks && { checks: { lastAt: checks.value.lastAt, nextAt: checks.value.nextAt } }),
     episodes: await loadEpisodes(store, incident.tenant, incident.id),
     temporaryChanges: values(await loadTemporaryChanges(store, incident.tenant, incident.id)),
-    delays: present ? await loadDelays(present.ports, incident, waiting, requests) : new Map(),
+    delays,
     decisions: values(decisions),
     ...(rejections.length > 0 && { rejections }),
     operations: values(operations),
   };
-}
-
-/** Says what each approved plan waits for. A setting that is invalid ends the plan, and so delays none. */
-async function loadDelays(
-  ports: ViewPorts,
-  incident: Incident,
-  proposals: readonly Proposal[],
-  requests: readonly ApprovalRequestView[],
-): Promise<OverviewFacts['delays']> {
-  const delays = new Map<string, string>();
-  for (const proposal of proposals) {
-    const approved = requests.find((item) => item.proposal === proposal.id && item.status === 'approved');
-    if (approved === undefined && proposal.policy?.verdict !== 'allow') continue;
-    const schedule = approved?.schedule;
-    const hold = await findHold(ports, { incident, proposal, schedule }, ports.clock.now()).catch((error) =>
-      toMendgateError(error).code === 'Unprocessable' ? undefined : Promise.reject(error),
-    );
-    const locks = await prepareLocks(ports.store, proposal);
-    if (hold) delays.set(proposal.id, describeHold(hold));
-    else if ('blocked' in locks) delays.set(proposal.id, locks.blocked);
-  }
-  return delays;
 }

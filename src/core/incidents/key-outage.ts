@@ -24,11 +24,9 @@ export async function buildWaitForKey(
     audience: 'approvers',
     news: { type: 'key_missing' },
   });
-  // During a rollback, the reason says why the plan is rolled back.
-  const update = { keyMissingSince: now, ...(step !== 'roll-back' && { reason: `waiting, because ${message}` }) };
   return {
     output,
-    writes: [...(await buildRemediationUpdate(store, context, now, update)), announcement],
+    writes: [...(await buildRemediationUpdate(store, context, now, { keyMissingSince: now })), announcement],
     log: [buildSystemEntry(step, now, 'execution_blocked', proposal, { message })],
   };
 }

@@ -2,7 +2,6 @@ import { isMoreSevere, type Severity } from '../../contracts/alerts/alert.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Actor, AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
-import { copyComments } from '../../contracts/incidents/comments.ts';
 import type { AlertRecord, Incident, Triage } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import type { StatusReason } from '../../contracts/incidents/status-reason.ts';
@@ -10,7 +9,7 @@ import { formatCount } from '../../text/text.ts';
 import { getStatusName, incidentLabels } from '../../views/incidents/lifecycle.ts';
 import { describeReasons } from '../../views/incidents/status-reason.ts';
 import { markDirty, markGuessedAlerts, maxAlertsPerTransaction, takeAlertBatch } from '../alerts/incoming.ts';
-import { carryRejections, loadRejectedFixes, toSpentFixes } from '../learning/rejections.ts';
+import { carryRemarks, loadRejectedFixes, toSpentFixes } from '../learning/rejections.ts';
 import { findRepeat } from '../learning/spent-fixes.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { buildLogWrites, commit } from '../platform/store/commit.ts';
@@ -24,7 +23,9 @@ import {
   buildCancellation,
   buildReinvestigation,
   loadRemediations,
+  type Origin,
   requireIncident,
+  type Transition,
   withChanges,
 } from './transitions.ts';
 
@@ -148,15 +149,12 @@ async function buildMergeWrites(store: Store, merge: Merge, { source, target }: 
     ...(isNew && { ...markDirty(target.value), lastAlertAt: now }),
     ...(isManual && { hasUserAlerts: true }),
     ...(source.value.hasGuessedAlerts && { hasGuessedAlerts: true }),
-    comments: copyComments(source.value, target.value.comments),
-    rejectionsFrom: await carryRejections(store, source.value, target.value),
+    ...(await carryRemarks(store, source.value, target.value)),
     title: merge.title ?? target.value.title,
     triage: raiseSeverity(target.value.triage, source.value.triage?.severity),
     updatedAt: now,
   });
-  const updated = (await awaitsRejectedFix(store, { source, target }))
-    ? await buildReinvestigation(store, merged, { reason: 'its fix was rejected on a merged incident' }, origin)
-    : { writes: [updateItem(schemas.incident, target, merged.value)], log: [] };
+  const updated = await buildTargetUpdate(store, source.value, merged, origin);
   const detail = { message: `${merge.source} was ${reason}` };
   return [
     updateItem(schemas.incident, source, {
@@ -178,20 +176,28 @@ async function buildMergeWrites(store: Store, merge: Merge, { source, target }: 
   ];
 }
 
-/** Whether the target is about to run a fix that an approver has rejected on the source. */
-async function awaitsRejectedFix(store: Store, { source, target }: IncidentPair): Promise<boolean> {
+/** Stores the target, and keeps it from running a fix that an approver has rejected on the source. */
+async function buildTargetUpdate(
+  store: Store,
+  source: Incident,
+  target: Stored<Incident>,
+  origin: Origin,
+): Promise<Transition> {
   const { tenant, id } = target.value;
-  const rejected = (await loadRejectedFixes(store, source.value))
+  const rejected = (await loadRejectedFixes(store, source))
     .filter(({ rejection }) => rejection.incident !== id)
     .flatMap(toSpentFixes);
-  if (rejected.length === 0) return false;
   const remediations = (await loadRemediations(store, target.value)).map(({ value }) => value);
-  if (remediations.some(isExecuting)) return false;
+  const marks: Write[] = [];
   for (const { proposal } of remediations.filter(({ status }) => status !== 'ended')) {
     const stored = await loadItem(store, schemas.proposal, keys.proposal(tenant, id, proposal));
-    if (stored && findRepeat(stored.value.plan, rejected) !== undefined) return true;
+    if (stored && findRepeat(stored.value.plan, rejected) !== undefined)
+      marks.push(updateItem(schemas.proposal, stored, { ...stored.value, rejectedOn: source.id }));
   }
-  return false;
+  // Only the executor knows whether a plan that has started has written anything.
+  return marks.length > 0 && !remediations.some(isExecuting)
+    ? buildReinvestigation(store, target, { reason: 'its fix was rejected on a merged incident' }, origin)
+    : { writes: [updateItem(schemas.incident, target, target.value), ...marks], log: [] };
 }
 
 /** Returns the triage with at least the given severity. */

@@ -121,10 +121,10 @@ export async function buildConfirmationWrites(
   context: RemediationContext,
   now: string,
   confirmation: Confirmation,
-  reason = `waiting for a decision: ${confirmation.message}`,
+  next: Partial<Remediation> = {},
 ): Promise<Write[]> {
   return [
     updateItem(schemas.proposal, context.proposal, { ...context.proposal.value, confirmation }),
-    ...(await buildRemediationUpdate(store, context, now, { reason })),
+    ...(await buildRemediationUpdate(store, context, now, next)),
   ];
 }

@@ -1,9 +1,8 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { copyComments } from '../../contracts/incidents/comments.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import { toTargetKey } from '../evidence/format.ts';
-import { carryRejections } from '../learning/rejections.ts';
+import { carryRemarks } from '../learning/rejections.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { commit } from '../platform/store/commit.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
@@ -56,8 +55,7 @@ export async function splitIncident(store: Store, move: AlertMove, alertIds: rea
       dirty: false,
       remediations: [],
       splitFrom: source,
-      comments: copyComments(stored.value),
-      rejectionsFrom: await carryRejections(store, stored.value, { id: target }),
+      ...(await carryRemarks(store, stored.value, { id: target })),
     };
     const remaining = alerts - records.length;
     const moves = await Promise.all(records.map((record) => buildRecordMove(store, move, record)));

@@ -1,7 +1,7 @@
 // A rejection stands for as long as its incident does, and follows the alerts through a merge or a split.
 
 import { compareByTime } from '../../contracts/common/time.ts';
-import type { Rejection } from '../../contracts/incidents/comments.ts';
+import { copyComments, type Rejection } from '../../contracts/incidents/comments.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { Decision, Proposal } from '../../contracts/remediation/remediation.ts';
@@ -52,15 +52,20 @@ export const loadRejections = async (
 export const toSpentFixes = ({ rejection, plans }: RejectedFix): SpentFix[] =>
   plans.map((plan) => ({ plan, result: 'rejected', rejectedAt: rejection.at }));
 
-/** Returns the `rejectionsFrom` of an incident that takes over alerts from `source`. */
-export async function carryRejections(
+/** Returns the comments and rejections of an incident that takes over alerts from `source`. */
+export async function carryRemarks(
   store: Store,
   source: Incident,
-  target: Pick<Incident, 'id' | 'rejectionsFrom'>,
-): Promise<Incident['rejectionsFrom']> {
+  target: Pick<Incident, 'id' | 'comments' | 'rejectionsFrom'>,
+): Promise<Pick<Incident, 'comments' | 'rejectionsFrom'>> {
   const added = (await loadRejections(store, source)).map(({ incident = source.id }) => incident);
   const all = [...new Set([...(target.rejectionsFrom ?? []), ...added])].filter((id) => id !== target.id);
-  return all.length > 0 ? all.slice(-maxSources) : undefined;
+  const sources = all.slice(-maxSources);
+  const carried = await Promise.all(sources.map((id) => loadOwn(store, source.tenant, id)));
+  return {
+    comments: copyComments(source, target.comments, carried.flat().length),
+    rejectionsFrom: sources.length > 0 ? sources : undefined,
+  };
 }
 
 async function loadOwn(

@@ -12,6 +12,7 @@ import { toBallot } from '../../shared/remediation/request.ts';
 import { getHost } from '../../views/remediation/description.ts';
 import { getCheckpointTopic } from '../execution/executors/runbook.ts';
 import { loadProposalOperations } from '../execution/operation-records.ts';
+import { loadRemediationView } from '../incidents/delays.ts';
 import {
   buildEntry,
   buildReinvestigation,
@@ -73,7 +74,9 @@ export const executionHandlers = defineHandlers('executions', {
     return { status: 202, body: { incident } };
   },
 
-  'list-executions': async ({ store }, request) => {
+  'list-executions': async (ports, request) => {
+    const { store } = ports;
+    const toViews = (items: Remediation[]) => Promise.all(items.map((item) => loadRemediationView(ports, item)));
     const { tenant } = request.user;
     const { runbook, incident, ...query } = request.query;
     const matches = (item: Remediation) =>
@@ -86,7 +89,7 @@ export const executionHandlers = defineHandlers('executions', {
         prefixes.remediation,
       );
       const items = stored.map(({ value }) => value).filter(matches);
-      return ok({ items: items.sort((a, b) => secondsBetween(a.openedAt, b.openedAt)), cursor: null });
+      return ok({ items: await toViews(items.sort((a, b) => secondsBetween(a.openedAt, b.openedAt))), cursor: null });
     }
     const read = (limit: number, cursor: string | undefined) =>
       store.queryIndex({
@@ -95,10 +98,12 @@ export const executionHandlers = defineHandlers('executions', {
         limit,
         ...(cursor !== undefined && { cursor }),
       });
-    return ok(await readFilteredPage(schemas.remediation, query, { read, matches }));
+    const page = await readFilteredPage(schemas.remediation, query, { read, matches });
+    return ok({ ...page, items: await toViews(page.items) });
   },
 
-  'get-execution': async ({ store }, { user, params }) => {
+  'get-execution': async (ports, { user, params }) => {
+    const { store } = ports;
     const { tenant } = user;
     const [incident, id] = [params.incident, params.execution];
     const { value } = await requireItem(
@@ -113,7 +118,7 @@ export const executionHandlers = defineHandlers('executions', {
       keys.proposal(tenant, incident, value.proposal),
       `the plan of ${id}`,
     );
-    return ok(await loadExecution(store, value, proposal.value));
+    return ok(await loadExecution(store, await loadRemediationView(ports, value), proposal.value));
   },
 });
 

@@ -51,8 +51,8 @@ export const incidentHandlers = defineHandlers('incidents', {
   },
   'get-incident-state': async ({ store }, { user, params }) =>
     ok(await loadIncidentState(store, user.tenant, params.incident)),
-  'get-incident-proposals': async ({ store, site }, { user, params }) =>
-    ok(await loadSubmissionStatus({ store, site }, user.tenant, params.incident)),
+  'get-incident-proposals': async (ports, { user, params }) =>
+    ok(await loadSubmissionStatus(ports, user.tenant, params.incident)),
   'get-incident-log': async ({ store }, { user, params, query }) => {
     const { tenant } = user;
     const id = params.incident;

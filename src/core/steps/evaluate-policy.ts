@@ -90,10 +90,7 @@ async function evaluate(ports: StepPorts<typeof id>, input: RemediationInput): P
   // Until the group wait ends, the alert may resolve, or a further one may change the decision.
   const groupWaitSeconds = getGroupWaitSeconds(incident, now);
   if (decision.verdict === 'allow' && groupWaitSeconds > 0)
-    return {
-      output: { branch: 'continue', waitSeconds: groupWaitSeconds },
-      writes: await buildRemediationUpdate(store, context, now, { reason: 'waiting for related alerts' }),
-    };
+    return { output: { branch: 'continue', waitSeconds: groupWaitSeconds } };
   const announcement = queueAnnouncement(context.incident.value, context.proposal.value.id, {
     at: now,
     event: 'auto_approved',

@@ -64,8 +64,9 @@ async function advance(ports: StepPorts<'execute-plan'>, input: RemediationInput
   // A checkpoint or a restart can delay the first change until a freeze has begun.
   const policy = (await ports.settings.read(tenant, 'policy')).value;
   const freeze = findBlockingFreeze(policy, getProposalFacts(context), ports.clock.now());
+  const rejection = proposal.rejectedOn && `the same fix was rejected on the merged incident ${proposal.rejectedOn}`;
   const lapse = await findStepLapse(ports, context, ports.clock.now());
-  const result = await executeNextStep(ports, proposal, now, { freeze, lapse });
+  const result = await executeNextStep(ports, proposal, now, { objection: rejection ?? freeze, lapse });
   if (result.branch === 'continue') return result;
   if ('done' in result) return commit(store, endScope, () => buildEnding(store, input, result));
   return commit<Output>(store, { tenant, incident }, async () => {
@@ -82,7 +83,7 @@ async function buildResumption(store: Store, input: RemediationInput): Promise<C
   return {
     // Only a plan that has started asks a question.
     output: context.proposal.value.confirmation ? { branch: 'continue', waitSeconds: 0 } : { branch: 'revalidate' },
-    writes: await buildRemediationUpdate(store, context, input.now, { keyMissingSince: undefined, reason: 'running' }),
+    writes: await buildRemediationUpdate(store, context, input.now, { keyMissingSince: undefined }),
   };
 }
 

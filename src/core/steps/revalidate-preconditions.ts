@@ -168,7 +168,7 @@ async function awaitProblem(
   const { quietSince = now, proposal } = context.remediation.value;
   return {
     output: { branch: 'blocked', notBefore: addSeconds(now, getPollDelay(quietSince, now)) },
-    writes: await buildRemediationUpdate(store, context, now, { quietSince, reason: `waiting, because ${message}` }),
+    writes: await buildRemediationUpdate(store, context, now, { quietSince }),
     log: quietSince === now ? [buildSystemEntry(id, now, 'execution_blocked', proposal, { message })] : [],
   };
 }
@@ -193,11 +193,7 @@ async function holdPlan(
   const notBefore = getEarliestRunTime(workflow.windows, addSeconds(now, getPollDelay(blockedSince, now)));
   return {
     output: { branch: 'blocked', notBefore },
-    writes: await buildRemediationUpdate(store, context, now, {
-      blockedSince,
-      quietSince: undefined,
-      reason: `waiting, because ${message}`,
-    }),
+    writes: await buildRemediationUpdate(store, context, now, { blockedSince, quietSince: undefined }),
     log: blockedSince === now ? [buildSystemEntry(id, now, 'execution_blocked', proposal, { message })] : [],
   };
 }

@@ -79,7 +79,7 @@ async function advance(ports: StepPorts<'roll-back'>, input: RemediationInput, s
       };
       return {
         output: { branch: 'confirm' },
-        writes: await buildConfirmationWrites(store, latest, now, confirmation, cause),
+        writes: await buildConfirmationWrites(store, latest, now, confirmation, { reason: cause }),
       };
     });
   if (result.branch === 'interrupted')

@@ -63,12 +63,7 @@ export const waitForApproval = defineStep({
           store,
           context,
           now,
-          confirmation
-            ? {}
-            : {
-                status: 'waiting',
-                reason: userSteps ? 'waiting for a user to run it' : 'waiting for approval',
-              },
+          confirmation ? {} : { status: 'waiting' },
         );
         const approvalRequest = await createRequest(ports, context, { id, encryptedToken }, now);
         return {

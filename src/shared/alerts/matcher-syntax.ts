@@ -108,6 +108,7 @@ export const isRegex = ({ operator }: Matcher): boolean => operator.endsWith('~'
 /** Whether a matcher selects the alerts that do not have its value. */
 export const isNegated = ({ operator }: Matcher): boolean => operator.startsWith('!');
 
+/** Escapes as Go's `regexp.QuoteMeta` does. Users read the result, and `RegExp.escape` would write `api-1` as `\x61pi\x2d1`. */
 const escapeRegex = (text: string): string => text.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&');
 const wildcardsToRegex = (text: string): string => (text === '*' ? '.+' : text.split('*').map(escapeRegex).join('.*'));
 const withRegex = (matcher: Matcher, value: string): Matcher => ({

@@ -30,7 +30,7 @@ export function listRemarks(context: PlanContext, readers: Readers, getName = (i
   all.sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
   const shown = fitRemarks(all, limits.remarks, ({ length }) => length);
 
-  const onlyInTimeline = countComments(context) - discussion.length;
+  const onlyInTimeline = countComments(context) - (context.comments?.rejections ?? 0) - discussion.length;
   const omitted = all.length - shown.length;
   const cut = shown.filter(({ lines }) => lines.some((line) => line.length > limits.lineLength)).length;
   const gaps = [

@@ -3,9 +3,8 @@ import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { formatObjectRef } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 
-/** Formats a gap as one line that names its source once. */
-export const describeGap = ({ source, reason }: EvidenceGap): string =>
-  reason.startsWith(source) ? reason : `${source}: ${reason}`;
+/** Formats a gap as one line. */
+export const describeGap = ({ source, reason }: EvidenceGap): string => `${source}: ${reason}`;
 
 /** The gap for an unhealthy object that has no known cause. */
 type UnexplainedGap = EvidenceGap & { ref: { type: 'cause' } };

@@ -54,9 +54,13 @@ export function citeQuery(query: EvidenceQuery): Provenance {
 }
 
 /** Cites the metrics, calls or checks of one workload, Service or node, with a label such as `metrics/shop/cart`. */
-export const citeSignals = (of: SignalType, { namespace, name }: Omit<Identity, 'kind'>): Provenance => ({
+export const citeSignals = (
+  of: SignalType,
+  { namespace, name }: Omit<Identity, 'kind'>,
+  metric?: string,
+): Provenance => ({
   label: formatObjectRef({ kind: of, namespace, name }),
-  ref: { type: 'signals', of, ...inNamespace(namespace), name },
+  ref: { type: 'signals', of, ...inNamespace(namespace), name, ...(metric && { metric }) },
 });
 
 /** Cites a file or folder of a snapshot. */

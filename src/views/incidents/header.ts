@@ -36,7 +36,7 @@ export function describeHeader(
   // Why is the one place that marks the model's part, so a model's plan for a cause from the rules has its own.
   const isExplained = plan && explainedProposals.includes(proposal.id) && (plan.origin !== 'llm' || overview.isFromLlm);
   const shared = describeWhy(overview, plan);
-  const own = plan && !isExplained && describeWhy({ title, state, correction, ...explainPlan(plan) }, plan);
+  const own = plan && !isExplained && describeWhy({ state, correction, ...explainPlan(plan) }, plan);
   return {
     title,
     severity: incident.triage?.severity,
@@ -51,14 +51,14 @@ type Cause = Pick<IncidentOverview, 'why' | 'isFromLlm' | 'evidence'>;
 
 /** Builds the Why of a header, which needs no incident. `plan` is the one that is shown below it. */
 export function describeWhy(
-  cause: Cause & Pick<IncidentOverview, 'title' | 'correction'> & Partial<Pick<IncidentOverview, 'state' | 'decisive'>>,
+  cause: Cause & Partial<Pick<IncidentOverview, 'state' | 'correction' | 'isWhyInTitle' | 'decisive'>>,
   plan?: Plan,
 ): Pick<Header, 'why' | 'evidence'> {
-  const { title, state, correction } = cause;
+  const { state, correction, isWhyInTitle } = cause;
   // What was observed of a fault that is over would read as if it continued.
   const isOver = isHealthyAgain(state) || state === 'closed';
   const exhibits = cause.evidence.filter(({ type }) => !isOver || type === 'change');
-  const isInTitle = exhibits.length > 0 && !isOver && !cause.isFromLlm && title.includes(cause.why.replace(/\.$/, ''));
+  const isInTitle = isWhyInTitle && exhibits.length > 0 && !isOver && !cause.isFromLlm;
   const evidence = plan ? selectEvidence(exhibits, isOver ? [] : (cause.decisive ?? []), plan) : exhibits;
   const opinion = plan?.opinion?.verdict === 'recommended' && !cause.isFromLlm ? plan.opinion.reason : undefined;
   return {

@@ -32,6 +32,9 @@ export const formatFindingTitle = ({ object, cause }: Pick<Finding, 'object' | '
     ? cause.title
     : `${object.name}: ${cause.title}`;
 
+/** Whether an incident that is named after a finding has room for all of its title. */
+export const hasWholeTitle = (finding: Finding): boolean => formatFindingTitle(finding).length <= maxTitleLength;
+
 /** Whether a text can stand alone: it is long enough, and closes its quotes and brackets. */
 function isComplete(text: string): boolean {
   const count = (character: string) => text.split(character).length - 1;

@@ -18,5 +18,7 @@ test("the demo cluster's API has no other workloads, and says what it does not s
   const cluster = await clusters.open('demo', 'reader', { session: 'test' });
   expect(await cluster.list('CronJob', 'shop')).toEqual([]);
   // The client also asks for the earlier API version of this kind.
-  await expect(cluster.list('PodDisruptionBudget', 'shop')).rejects.toThrow('not simulated');
+  await expect(cluster.list('PodDisruptionBudget', 'shop')).rejects.toMatchObject({
+    extra: { absentFrom: 'simulation' },
+  });
 });

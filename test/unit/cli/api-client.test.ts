@@ -6,7 +6,7 @@ const problem = {
   title: 'Unauthorized',
   status: 401,
   detail: 'invalid token',
-  hint: 'Run `mendgate access login URL`.',
+  hint: 'Run `mendgate access login`.',
 };
 
 test.each([

@@ -89,7 +89,7 @@ function createReplayCluster({ base, evidence, withheldLogs }: Recording): Clust
     const reason = evidence.refused?.[kind as Kind];
     if (reason === 'forbidden')
       return new MendgateError('Forbidden', `Not authorized to list ${kind}`, 'Grant the list permission.');
-    return reason && new MendgateError('Unavailable', `${kind}: not in the snapshot`, 'Take a new snapshot.');
+    return reason && notInSnapshot(kind);
   };
   const rejectWrite = async (): Promise<never> => {
     throw new MendgateError(
@@ -114,8 +114,7 @@ function createReplayCluster({ base, evidence, withheldLogs }: Recording): Clust
     },
     async logs({ namespace, pod, container, previous, lines }) {
       const key = `${namespace}/${pod}/${container}${previous ? '.previous' : ''}`;
-      if (withheldLogs === 'all' || (withheldLogs === 'previous' && previous))
-        throw new MendgateError('Unavailable', `logs of ${key}: not in the snapshot`, 'Take a new snapshot.');
+      if (withheldLogs === 'all' || (withheldLogs === 'previous' && previous)) throw notInSnapshot(`logs of ${key}`);
       const text =
         evidence.logs[key] ??
         base.logs[key] ??
@@ -174,3 +173,8 @@ function alignEndpointNodes(slice: KubeObject, objects: ReadonlyMap<string, Kube
     }),
   };
 }
+
+const notInSnapshot = (source: string): MendgateError =>
+  new MendgateError('Unavailable', `${source}: not in the snapshot`, 'Take a new snapshot.', {
+    absentFrom: 'snapshot',
+  });

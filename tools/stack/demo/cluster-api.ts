@@ -45,10 +45,14 @@ function createApp(demo: DemoCluster, identity: ClusterIdentity): Hono<Env> {
     return next();
   });
   // A client that gets 404 tries an older API version, and reports that answer.
-  app.notFound((c) => c.json({ kind: 'Status', message: `not simulated: ${c.req.path}` }, 404));
+  app.notFound((c) => c.json({ kind: 'Status', reason: 'NotSimulated', message: `not simulated: ${c.req.path}` }, 404));
   app.onError((error) => {
-    const { code, message } = toMendgateError(error);
-    return Response.json({ kind: 'Status', message }, { status: statusOverrides[code] ?? errorCodes[code].status });
+    const { code, message, extra } = toMendgateError(error);
+    const reason = extra.absentFrom ? 'NotSimulated' : undefined;
+    return Response.json(
+      { kind: 'Status', reason, message },
+      { status: statusOverrides[code] ?? errorCodes[code].status },
+    );
   });
   app.get('/apis', (c) => c.json({ groups: [] }));
   app.get('/api/v1/namespaces/:namespace/pods/:pod/log', async (c) => {

@@ -36,7 +36,7 @@ export interface AwsCollectOptions {
 export async function collectAwsState(aws: Aws, options: AwsCollectOptions): Promise<ClusterStateRecord> {
   const { resource, at } = options;
   const evidence = createAwsEvidence(aws, resource);
-  const location = await attempt(evidence, formatAwsRef(resource), locateResource(aws, evidence, options));
+  const location = await attempt(evidence, 'AWS lookup', locateResource(aws, evidence, options));
   if (location !== undefined) {
     const { search, matches } = location;
     const collection = {

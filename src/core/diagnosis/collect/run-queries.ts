@@ -27,11 +27,10 @@ import { sanitizeObject, sanitizeSignals } from './sanitize.ts';
 /** Returns why a read failed, with the redacted message of its error where that is useful. */
 export function explainReadError(error: unknown): ReadFailure {
   const message = redactText(error instanceof Error ? error.message : String(error)).slice(0, 200);
-  // Snapshots and simulated clusters, which can be remote, use these messages for data they do not have.
-  const uncollected = /\bnot (in the snapshot|simulated)\b/.exec(message);
-  if (uncollected !== null) return { cause: 'uncollected', reason: uncollected[0] };
   if (!(error instanceof MendgateError)) return { reason: `failed: ${message}` };
-  const { evidenceSource, isRecorded, status } = error.extra;
+  const { evidenceSource, isRecorded, absentFrom, status } = error.extra;
+  if (absentFrom !== undefined)
+    return { cause: 'uncollected', reason: absentFrom === 'snapshot' ? 'not in the snapshot' : 'not simulated' };
   if (typeof evidenceSource === 'string') {
     const failure = `${message}. ${redactText(error.hint)}`;
     return { cause: 'source_failed', reason: isRecorded ? failure : `source ${evidenceSource} failed: ${failure}` };

@@ -72,7 +72,11 @@ export const toMetricEvidence = (view: WorkloadView, changes: readonly MetricCha
     const limit = findUsageLimit(view, change.metric);
     const limitText = limit && `, with a limit of ${metricDefinitions[change.metric.name].format(limit)}`;
     return {
-      from: citeSignals('metrics', { namespace: view.namespace, name: pod ?? service ?? workload ?? view.name }),
+      from: citeSignals(
+        'metrics',
+        { namespace: view.namespace, name: pod ?? service ?? workload ?? view.name },
+        change.metric.name,
+      ),
       message: `${formatMetricChange(change)}${limitText ?? ''}`,
     };
   });

@@ -1,7 +1,7 @@
 import type { IncidentRecords } from '../../../contracts/api/incidents.ts';
 import { isRevertAction, undoActionId } from '../../../contracts/changes/revert.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { splitFindings } from '../../../contracts/diagnosis/diagnosis.ts';
+import { type SuggestedAction, splitFindings } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { Control, PlanRequest, StopVerificationRequest } from '../../../contracts/incidents/control.ts';
 import type { FindingRecord, Incident } from '../../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
@@ -69,7 +69,7 @@ export function listControls(records: ControlRecords): Control[] {
     ...records.proposals.flatMap((proposal) =>
       listProposalControls(records, proposal).map((type) => ({ type, id: proposal.id, title: proposal.plan.title })),
     ),
-    ...listRequestableCalls(records).map(({ id, title }) => ({ type: 'plan' as const, id, title })),
+    ...listRequestableCalls(records).map(({ id, title, action }) => ({ type: 'plan' as const, id, title, action })),
   ];
   return findRequestObstacle(records, true) === undefined
     ? controls
@@ -126,6 +126,8 @@ export interface RequestableCall {
   title: string;
   record: FindingRecord;
   call: SourcedCall;
+  /** The call as the diagnosis shows it. */
+  action?: SuggestedAction;
   /** Set if it removes the cause that an LLM's stopgap leaves in place. */
   isLastingFix?: true;
 }
@@ -172,7 +174,7 @@ export function listRequestableCalls(records: ControlRecords): RequestableCall[]
         ...listCalls(record).flatMap((call) => {
           const id = identifyCall(call, finding.object);
           const shown = finding.actions.find((action) => identifyCall(action, finding.object) === id);
-          return shown ? { id, title: shown.message ?? call.id, record, call } : [];
+          return shown ? { id, title: shown.message ?? call.id, record, call, action: shown } : [];
         }),
       ]),
   );

@@ -103,16 +103,24 @@ function joinStatements({ evidence }: Finding): string {
   return truncateText([...new Set(statements)].slice(0, maxStatements).join(' '), maxStatementsLength);
 }
 
-/** Words a finding as one sentence. If a change is blamed, that is the reason, and the title says what fails. */
-function explain({ object, cause, facts = {}, evidence, origin }: Finding, wording: Wording): string {
-  if (origin === 'llm') return addPeriod(cause.title);
-  const change = evidence.find(({ role }) => role === 'suspect')?.change;
-  if (change !== undefined) return attributeChange(change, wording);
+/** Whether a finding has no other reason than its title, which was written for it and is a sentence already. */
+export function isExplainedByTitle(finding: Finding): boolean {
+  const { cause, facts = {}, origin } = finding;
+  if (origin === 'llm') return joinStatements(finding) === '';
+  if (findBlamedChange(finding) !== undefined) return false;
   const definition = getCause(cause.id);
-  const named = definition?.describe(facts);
-  // Any other title was written for this finding, and is a sentence already.
-  const hasSummary = cause.id !== suspectChange.id && [definition?.title, named?.title].includes(cause.title);
-  return addPeriod(hasSummary ? `${nameResource(object)} ${named?.summary}` : cause.title);
+  return cause.id === suspectChange.id || ![definition?.title, definition?.describe(facts).title].includes(cause.title);
+}
+
+const findBlamedChange = ({ evidence }: Finding) => evidence.find(({ role }) => role === 'suspect')?.change;
+
+/** Words a finding as one sentence. If a change is blamed, that is the reason, and the title says what fails. */
+function explain(finding: Finding, wording: Wording): string {
+  const { object, cause, facts = {} } = finding;
+  if (isExplainedByTitle(finding)) return addPeriod(cause.title);
+  const change = findBlamedChange(finding);
+  if (change !== undefined) return attributeChange(change, wording);
+  return addPeriod(`${nameResource(object)} ${getCause(cause.id)?.describe(facts).summary}`);
 }
 
 /** Whether a finding shows recent changes without blaming any. */

@@ -23,7 +23,11 @@ export interface CurrentPlan {
   proposal: Proposal;
 }
 
-const listPlans = ({ remediations, proposals }: IncidentRecords): CurrentPlan[] =>
+/** Lists each remediation with its current proposal. */
+export const listPlans = ({
+  remediations,
+  proposals,
+}: Pick<IncidentRecords, 'remediations' | 'proposals'>): CurrentPlan[] =>
   remediations.flatMap((remediation) => {
     const proposal = proposals.find(({ id }) => id === remediation.proposal);
     return proposal ? { remediation, proposal } : [];

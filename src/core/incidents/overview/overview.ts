@@ -11,10 +11,10 @@ import { formatLocation } from '../../../views/aws/resources.ts';
 import { formatResource, nameResource } from '../../../views/common/resource.ts';
 import { getUnexplained, isUnexplained } from '../../../views/diagnosis/gaps.ts';
 import { findMatchingPage } from '../../../views/incidents/matching-page.ts';
-import { formatFindingTitle, formatIncidentTitle } from '../../../views/incidents/overview.ts';
+import { formatFindingTitle, formatIncidentTitle, hasWholeTitle } from '../../../views/incidents/overview.ts';
 import { describeReasons } from '../../../views/incidents/status-reason.ts';
 import { describeAttempts, describeCarriedRejections } from './attempts.ts';
-import { excerpt, getCauseContext, listsChangesOnly } from './cause.ts';
+import { excerpt, getCauseContext, isExplainedByTitle, listsChangesOnly } from './cause.ts';
 import { hasOwnReason, listCurrentPlans, type OverviewFacts } from './facts.ts';
 import { describeFindings, findSubject } from './handover.ts';
 import { explainIdleResource } from './no-action.ts';
@@ -87,7 +87,7 @@ function describeLocation(incident: Incident): string | undefined {
 
 interface Explanation extends Pick<SeenText, 'headline' | 'seen' | 'decisive'> {
   /** Absent without a finding or plan. */
-  cause: Pick<IncidentOverview, 'why' | 'isFromLlm' | 'evidence' | 'also'> | undefined;
+  cause: Pick<IncidentOverview, 'why' | 'isWhyInTitle' | 'isFromLlm' | 'evidence' | 'also'> | undefined;
 }
 
 /** Says why an incident happens, and what else was seen. */
@@ -97,9 +97,10 @@ function explainIncident(facts: OverviewFacts): Explanation {
   const [finding, ...others] = diagnosis?.findings ?? [];
   const observations = listCurrentObservations(facts);
   if (finding) {
-    const { seen, decisive, ...cause } = explainFinding(finding, observations, getCauseContext(facts));
+    const { seen, decisive, headline, ...cause } = explainFinding(finding, observations, getCauseContext(facts));
+    const isWhyInTitle = (!headline && isExplainedByTitle(finding) && hasWholeTitle(finding)) || undefined;
     const also = others.filter((other) => !listsChangesOnly(other)).slice(0, maxOthers);
-    return { cause: { ...cause, also: also.map(formatFindingTitle) }, seen, decisive };
+    return { cause: { ...cause, isWhyInTitle, also: also.map(formatFindingTitle) }, seen, decisive };
   }
   const plans = listCurrentPlans(facts);
   if (diagnosis?.idle && plans.length === 0)

@@ -9,7 +9,7 @@ import type { Plan } from '../../../contracts/remediation/plan.ts';
 import { formatKind, formatResource } from '../../../views/common/resource.ts';
 import { isUnexplained } from '../../../views/diagnosis/gaps.ts';
 import { formatFindingTitle } from '../../../views/incidents/overview.ts';
-import { type CauseContext, describeCause, listShownEvidence } from './cause.ts';
+import { type CauseContext, describeCause, isExplainedByTitle, listShownEvidence } from './cause.ts';
 import { describeNoAction, explainIdleResource, idleAdvice } from './no-action.ts';
 import { describeObservations, type SeenText } from './observations.ts';
 import { describeLackOfFix, listRemedies } from './remedies.ts';
@@ -19,7 +19,7 @@ export function explainFinding(finding: Finding, observations: Observation[], co
   const shown = listShownEvidence(finding, context);
   const screen = { shown, subject: finding.object, hasHeadline: true };
   const { headline, repeated, ...seen } = describeObservations({ findings: [finding], observations }, screen);
-  return { ...describeCause(finding, context, headline, repeated), ...seen };
+  return { ...describeCause(finding, context, headline, repeated), ...seen, headline };
 }
 
 /** Names the resource that is broken. */
@@ -53,11 +53,13 @@ export function summarizeDiagnosis(diagnosis: Diagnosis, context: DiagnosisConte
   const byFinding = Map.groupBy(observations, (item) => (isOneIncident ? findings[0] : findOwner(item, findings)));
   const problems = findings.map((finding) => {
     const showsReversal = planning?.plans.some(({ rank, plan }) => rank === finding.rank && plan.reverses);
-    const cause = explainFinding(finding, byFinding.get(finding) ?? [], { today: at, showsReversal });
+    const { headline: _, ...cause } = explainFinding(finding, byFinding.get(finding) ?? [], {
+      today: at,
+      showsReversal,
+    });
     const where = formatSubject(finding.object);
     const summary = {
-      // The title of some causes is the sentence of `why`.
-      ...(cause.why.includes(finding.cause.title) ? { title: where } : { title: formatFindingTitle(finding), where }),
+      ...(isExplainedByTitle(finding) ? { title: where } : { title: formatFindingTitle(finding), where }),
       ...cause,
       // A plan states its own confidence.
       confidence: planning?.plans.some(({ rank }) => rank === finding.rank) ? undefined : finding.confidence,

@@ -120,7 +120,8 @@ test('the incident that takes over the alerts of a merge does not offer their re
   expect(overview.done[0]).toMatch(/was rejected on incident .* by ada: It leaks/);
 });
 
-test('a merge withdraws the pending plan whose fix was rejected on the other incident', async () => {
+/** Splits an incident into two that ask for the same fix, and rejects that of the first. */
+async function rejectOneOfTwo() {
   const server = await startLifecycleServer();
   await server.fire(cart);
   await server.fire({ ...cart, alertname: 'ReplicasMismatch' });
@@ -130,11 +131,47 @@ test('a merge withdraws the pending plan whose fix was rejected on the other inc
     alerts: [(await show(first.incident)).alerts[0]?.id],
   });
   const target = String(body.id);
-  await server.until('a second request', async () => (await show(target)).approvalRequests[0]);
+  const second = await server.until('a second request', async () => (await show(target)).approvalRequests[0]);
   await server.decide(first, { as: 'ada', body: { verdict: 'rejected', planHash: first.planHash } });
-  await server.command(first.incident, 'merge', { into: target });
-  const { proposals, rejections } = await show(target);
+  await server.drain();
+  const merge = async () => expect((await server.command(first.incident, 'merge', { into: target })).status).toBe(200);
+  return { server, second, merge, show: () => show(target) };
+}
+
+test('a merge withdraws the pending plan whose fix was rejected on the other incident', async () => {
+  const { merge, show } = await rejectOneOfTwo();
+  await merge();
+  const { proposals, rejections } = await show();
   expect(proposals[0]).toMatchObject({ status: 'withdrawn', plan: { title: rejections?.[0]?.title } });
+});
+
+test('a merge stops such a plan if it has started, but has not written yet', async () => {
+  const { server, second, merge, show } = await rejectOneOfTwo();
+  await server.decide(second, { as: 'bob', body: { verdict: 'approved', planHash: second.planHash } });
+  while ((await show()).incident.status !== 'running') await server.worker.due()[0]?.run();
+  await merge();
+  await server.drain();
+  const { remediations } = await show();
+  expect(remediations.find(({ proposal }) => proposal === second.proposal)).toMatchObject({
+    outcome: 'refused',
+    reason: expect.stringContaining('the same fix was rejected on the merged incident'),
+  });
+  expect(server.appliedCount()).toBe(0);
+});
+
+test('an approver must have seen a rejection that a merge has brought', async () => {
+  const { server, merge, show } = await rejectOneOfTwo();
+  await merge();
+  await server.until('the next investigation', async () => (await show()).incident.status === 'escalated');
+  const { incident, controls = [] } = await show();
+  const body = { type: 'plan', id: controls[0]?.id };
+  await server.send('POST', `/api/v1/proposals/incidents/${incident.id}`, { as: 'bob', body });
+  const request = await server.until('a request', () => findPendingApproval(server));
+  const approve = (seenComments: number) =>
+    server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash, seenComments } });
+  expect(formatIncident(await show(), 'mendgate')).not.toContain('may be missing');
+  expectProblem(await approve(0), 412, 'PreconditionFailed');
+  expect((await approve(incident.comments?.count ?? 0)).status).toBe(200);
 });
 
 test('a split keeps a rejection', async () => {
@@ -169,9 +206,13 @@ test('no title or advice repeats a fix that the model has opposed, or its findin
     ],
   });
   await server.finish();
-  const { title, next, also } = (await getDetails(server)).overview;
+  const { incident, overview } = await getDetails(server);
+  const { title, next, also } = overview;
   expect([title, also]).toEqual(['cart: The node is overcommitted', []]);
   expect(next.text).not.toMatch(/yourself|128Mi|256Mi/);
+  const postmortem = JSON.stringify(await get(server, `incidents/${incident.id}/postmortem`));
+  expect(postmortem).toMatch(/### The node is overcommitted.*No fix was proposed/);
+  expect(postmortem).not.toMatch(/### OOMKilled|(?<!objects to ..)Raise the memory limit/);
 });
 
 test.for([

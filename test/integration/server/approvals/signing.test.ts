@@ -5,6 +5,7 @@ import type { DefaultConfig } from '../../../../src/contracts/config/settings.ts
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { createAttacker } from '../../../support/forgery/attacker.ts';
 import { expectProblem, startTestServer } from '../../../support/server/http.ts';
+import { getDetails } from '../../../support/server/reasoning.ts';
 import { reduceScenario } from '../../../support/server/reduce-scenario.ts';
 import { findEndedIncident, findPendingApproval, type TestServer } from '../../../support/server/test-server.ts';
 import { type ApprovalFixture, setupPendingApproval } from '../../../support/step-fixture.ts';
@@ -74,7 +75,9 @@ describe('while the key is unavailable', () => {
     key.isAvailable = false;
     await waitHours(server, 3);
     expect(server.appliedCount()).toBe(0);
-    expect((await fixture.remediation()).reason).toBe('waiting, because the key is disabled');
+    expect((await getDetails(server)).remediations[0]?.reason).toBe(
+      'waiting, because the signing key is not available',
+    );
     expect(server.mailbox.filter(({ text }) => text.includes('once the key is back'))).toHaveLength(1);
     key.isAvailable = true;
     await server.untilApplied();

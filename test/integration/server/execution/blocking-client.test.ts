@@ -35,9 +35,11 @@ interface Outage {
   blamed?: string;
   /** Whether the errors go on after the holder has stopped. */
   persists?: boolean;
+  /** Whether the server leaves out who blocks the waiting session. */
+  isUnnamed?: boolean;
 }
 
-async function startOutage({ holder, step, blamed = 'checkout', persists = false }: Outage) {
+async function startOutage({ holder, step, blamed = 'checkout', persists = false, isUnnamed }: Outage) {
   const psql = {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -78,7 +80,7 @@ async function startOutage({ holder, step, blamed = 'checkout', persists = false
       }).join('');
     },
   });
-  const wait = { lock: 'a row of orders', seconds: 20, blockedBy: [1] };
+  const wait = { lock: 'a row of orders', seconds: 20, blockedBy: isUnnamed ? [] : [1] };
   const database: EvidenceClient = {
     name: 'orders',
     type: 'postgres',
@@ -150,6 +152,15 @@ test('a pod that has ended before the approval is not evicted', async () => {
   await server.until('a plan', () => findPendingApproval(server));
   server.psql.status.phase = 'Succeeded';
   expect((await server.approve()).reason).toContain('is no longer running');
+});
+
+test('a pod that only probably holds the lock is evicted on request', async () => {
+  const server = await startOutage({ holder: 'psql', isUnnamed: true });
+  const { id, diagnosis } = await server.reach('escalated');
+  expect(diagnosis?.findings[0]?.cause.title).toMatch(/^Pod psql probably holds a lock/);
+  const offer = (await getDetails(server)).controls?.find(({ action }) => action?.id === 'pod.evict');
+  await server.send('POST', `/api/v1/proposals/incidents/${id}`, { as: 'bob', body: { type: 'plan', id: offer?.id } });
+  expect((await server.approve()).outcome).toBe('recovered');
 });
 
 test('a Deployment that holds the lock is scaled to zero on request', async () => {

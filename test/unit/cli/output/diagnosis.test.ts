@@ -57,7 +57,7 @@ const objects = [
 test('prints evidence, affected workloads and fixes for each finding within 80 columns', async () => {
   const text = await diagnose(writeSnapshot(objects));
   expect(text.split('\n').filter((line) => line.length > 80)).toEqual([]);
-  expect(text).toMatch(/^2 problems, worst first\. Ages are relative to the snapshot, 2026-03-03 /);
+  expect(text).toMatch(/^2 problems, worst first\. The snapshot is from 2026-03-03 /);
   const problems = text.split(/\n\n(?=\d\. )/).slice(1);
   expect(problems).toHaveLength(2);
   const memory = problems.find((item) => item.includes('Deployment shop/cart')) ?? '';
@@ -115,7 +115,7 @@ test("times are in the terminal's time zone, except in JSON", async () => {
   const json = await diagnose(directory, '--format', 'json');
   vi.stubEnv('TZ', 'Asia/Tokyo');
   const text = (await diagnose(directory)).replace(/\s+/g, ' ');
-  expect(text).toMatch(/snapshot, 2026-03-03 1\d:\d\d GMT\+9\..* 18:59 GMT\+9/);
+  expect(text).toMatch(/snapshot is from 2026-03-03 1\d:\d\d GMT\+9\..* 18:59 GMT\+9/);
   expect(text).not.toContain('UTC');
   expect(await diagnose(directory, '--format', 'json')).toBe(json);
 });

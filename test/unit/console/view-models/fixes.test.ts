@@ -57,7 +57,7 @@ test('lists each fix once, whichever sources offer it', async () => {
   finding.actions = [
     { ...action, target: finding.object, params, message: 'Undo', executable: false, onRequest: true },
   ];
-  details.controls = [{ type: 'plan', id: 'undo', title: 'Undo' }];
+  details.controls = [{ type: 'plan', id: 'undo', title: 'Undo', action: finding.actions[0] }];
   const listTitles = () => listFixes(details, server.now()).map(({ title }) => title);
   expect(listTitles()).toContain('Undo');
   for (const alternative of proposal.alternatives) alternative.action = { ...action, id: 'workload.roll-back' };

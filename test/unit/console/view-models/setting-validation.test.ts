@@ -13,9 +13,9 @@ describe.each(SettingName.options)('%s', (name) => {
   });
 
   test('rejects incomplete documents', () => {
-    expect(validateSettingDraft(name, readDefault(name).slice(0, 10))).toMatch(/^Invalid JSON/);
+    expect(validateSettingDraft(name, readDefault(name).slice(0, 10))?.message).toMatch(/^Invalid JSON/);
     // A team can have nothing to declare. Every other setting has a required field.
-    expect(validateSettingDraft(name, '{}')).toEqual(
+    expect(validateSettingDraft(name, '{}')?.message).toEqual(
       name === 'declarations' ? undefined : expect.stringMatching(/\w+: /),
     );
     expect(validateSettingDraft(name, '[]')).toBeDefined();
@@ -24,15 +24,17 @@ describe.each(SettingName.options)('%s', (name) => {
 
 test('names the invalid field', () => {
   const policy = JSON.parse(readDefault('policy')) as { defaultBand: string };
-  expect(validateSettingDraft('policy', JSON.stringify({ ...policy, defaultBand: 'MISSING' }))).toBe(
+  expect(validateSettingDraft('policy', JSON.stringify({ ...policy, defaultBand: 'MISSING' }))?.message).toBe(
     'defaultBand: unknown band MISSING',
   );
 });
 
+const fields = JSON.stringify({ ...defaults.policy, freezes: undefined }).slice(1, -1);
+
 test.for([
-  ['{"a": [\n{"b": 1},\n{"b": 2}]}', 'a.1.b: too large', 3],
-  ['{"a": 1,\n"c": 2}', '(root): has the unknown field "c"', 2],
-  ['{"a": 1,\n"b": ?\n}', 'Invalid JSON: unexpected token', 2],
-] as const)('locates the problem in %j', ([text, message, line]) => {
-  expect(locateProblem(text, message).line).toBe(line);
+  ['a field of an item', `{${fields},\n"freezes": [\n{"name": 1}]}`, 3],
+  ['an unknown field, whatever its name has', `{${fields}, "freezes": [],\n"a.b: c": 2}`, 2],
+  ['a syntax error', '{"a": 1,\n"b": ?\n}', 2],
+] as const)('locates %s', ([, text, line]) => {
+  expect(locateProblem(text, validateSettingDraft('policy', text) ?? expect.unreachable()).line).toBe(line);
 });

@@ -193,7 +193,7 @@ describe('executing an operation', () => {
     }
     const get = () => Promise.reject(new MendgateError('Forbidden', 'access was revoked', 'Grant it again.'));
     const ports = { ...fixture.ports, clusters: { open: async () => ({ ...real, get }) } };
-    const end = await executeNextStep(ports, proposal, now, { freeze: undefined, lapse: undefined });
+    const end = await executeNextStep(ports, proposal, now, { objection: undefined, lapse: undefined });
     expect(end).toMatchObject({ branch, message: expect.stringContaining('access was revoked') });
     expect(await record('forward')).toMatchObject({ outcome });
   });

@@ -245,7 +245,7 @@ export const nodeCpuSaturated = defineCause({
       view: candidate,
       confidence: 'likely',
       evidence: [
-        { from: citeSignals('metrics', { name }), message: formatMetricChange(saturation) },
+        { from: citeSignals('metrics', { name }, saturation.metric.name), message: formatMetricChange(saturation) },
         {
           from: citeObject(candidate),
           message: `degraded workloads on this node: ${degradation.degradedWorkloads

@@ -134,9 +134,10 @@ export const nodeNetworkDegraded = defineCause({
       view: candidate,
       confidence: degradation.network.length > 0 ? 'confirmed' : 'possible',
       evidence: [
-        ...degradation.network
-          .slice(0, 2)
-          .map((change) => ({ from: citeSignals('metrics', { name }), message: formatMetricChange(change) })),
+        ...degradation.network.slice(0, 2).map((change) => ({
+          from: citeSignals('metrics', { name }, change.metric.name),
+          message: formatMetricChange(change),
+        })),
         {
           from,
           message:

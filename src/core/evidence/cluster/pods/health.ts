@@ -2,6 +2,7 @@ import { type Instant, parseInstant, secondsBetween, toInstant } from '../../../
 import type { Container, Pod } from '../../../../contracts/kubernetes/core.ts';
 import { shortenAround } from '../../../../text/excerpt.ts';
 import { formatCount } from '../../../../text/text.ts';
+import { formatRoughDuration } from '../../../../views/common/time.ts';
 import { shortenMessage } from '../../state/events.ts';
 import {
   ageSeconds,
@@ -107,7 +108,7 @@ export function findBlockingInit(pod: Pod, at: Instant): PodProblem | undefined 
   return {
     pod,
     symptom: 'pending',
-    message: `no pod is ready; in init container ${init.spec.name} for ${Math.round(age)} s`,
+    message: `no pod is ready; in init container ${init.spec.name} for ${formatRoughDuration(age)}`,
   };
 }
 
@@ -214,7 +215,7 @@ function findUnreadyProblem(pod: Pod, at: Instant): PodProblem | undefined {
   if (pod.status?.phase === 'Running') {
     if (isPartiallyComplete(pod)) return undefined;
     if (age < notReadySeconds + getStartupAllowance(pod.spec.containers)) return undefined;
-    return { pod, symptom: 'not-ready', message: `running but not ready for ${Math.round(age)} s` };
+    return { pod, symptom: 'not-ready', message: `running but not ready for ${formatRoughDuration(age)}` };
   }
   const { phase, reason, message = '' } = pod.status ?? {};
   if (phase === 'Failed')
@@ -226,7 +227,7 @@ function findUnreadyProblem(pod: Pod, at: Instant): PodProblem | undefined {
   const init = findRunningInitContainer(pod);
   if (age < (init === undefined ? creatingSeconds : initSeconds)) return undefined;
   const stage = init === undefined ? (pod.status?.phase ?? 'without a phase') : `in init container ${init.spec.name}`;
-  return { pod, symptom: 'pending', message: `still ${stage} after ${Math.round(age)} s` };
+  return { pod, symptom: 'pending', message: `still ${stage} after ${formatRoughDuration(age)}` };
 }
 
 /** A run-to-completion pod is unready from when its first container completes until its last one does. */

@@ -1,6 +1,7 @@
 import type { Resource } from '../../../../contracts/common/resource.ts';
 import type { Instant } from '../../../../contracts/common/time.ts';
 import type { Deployment, KubeObject, Pod, PodTemplate } from '../../../../contracts/kubernetes/core.ts';
+import { formatRoughDuration } from '../../../../views/common/time.ts';
 import { citeObject, toEvidenceGap } from '../../../../views/diagnosis/provenance.ts';
 import type { Detection, NoFinding } from '../../finding.ts';
 import { parsePods } from '../../state/parse.ts';
@@ -150,14 +151,14 @@ function describeShortfall(object: Deployment, { pods, older = [] }: WorkloadPod
   const available = findCondition(object.status?.conditions, 'Available');
   const age = ageSeconds(available?.lastTransitionTime, at) ?? 0;
   if (available?.status !== 'False' || age < noPodsSeconds) return undefined;
-  if (pods.length === 0) return `no pods for ${Math.round(age)} s`;
+  if (pods.length === 0) return `no pods for ${formatRoughDuration(age)}`;
   const desired = object.spec.replicas ?? 1;
   const isWaiting = [...pods, ...older].some((pod) => !isReady(pod));
   // Require the controller's count to agree, because a snapshot may omit pods.
   const created = object.status?.replicas ?? 0;
   const isShort = created < desired && pods.length + older.length < desired;
   if (isWaiting || !isShort || age < fewPodsSeconds) return undefined;
-  return `${pods.length + older.length} of ${desired} pods for ${Math.round(age)} s, and none are pending`;
+  return `${pods.length + older.length} of ${desired} pods for ${formatRoughDuration(age)}, and none are pending`;
 }
 
 /**

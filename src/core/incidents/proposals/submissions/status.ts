@@ -11,7 +11,9 @@ import type { Ports } from '../../../platform/ports/ports.ts';
 import { keys } from '../../../platform/store/keys.ts';
 import { loadItem } from '../../../platform/store/read.ts';
 import { anyRequest } from '../../../platform/store/schemas.ts';
+import { loadRemediationView } from '../../delays.ts';
 import { loadRemediationContext } from '../../remediation.ts';
+import type { ViewPorts } from '../../request-view.ts';
 import { requireIncident } from '../../transitions.ts';
 
 type StatusPorts = Pick<Ports, 'store' | 'settings'>;
@@ -65,10 +67,11 @@ export async function describeNewSubmission(
  * @throws MendgateError `NotFound` if the incident does not exist.
  */
 export async function loadSubmissionStatus(
-  { store, site }: Pick<Ports, 'store' | 'site'>,
+  ports: ViewPorts,
   tenant: string,
   incident: string,
 ): Promise<SubmissionStatus> {
+  const { store, site } = ports;
   const { project, status, remediations } = (await requireIncident(store, { tenant, incident })).value;
   const roster = await loadRoster(store, tenant, site);
   const proposals = await Promise.all(
@@ -79,7 +82,7 @@ export async function loadSubmissionStatus(
       return {
         ...describeNewProposal(proposal.value),
         ...describeStatus(remediation.value, request),
-        reason: remediation.value.reason,
+        reason: (await loadRemediationView(ports, remediation.value)).reason,
         ...(request && { approvalRequest: formatApprovalName(request), approvedBy: toBallot(request).approvals }),
         ...(request?.status === 'info_needed' && { question: request.question }),
         ...(request && isOpen(request) && (await assessQuorum(store, roster, toBallot(request), proposal.value))),

@@ -25,7 +25,7 @@ export async function authenticateBearer(
   authorization: string | undefined,
   now: Instant,
 ): Promise<Principal> {
-  const hint = 'Run `mendgate access login URL`, or send a service token as `Authorization: Bearer TOKEN`.';
+  const hint = 'Run `mendgate access login`, or send a service token as `Authorization: Bearer TOKEN`.';
   const token = /^Bearer ([\x21-\x7e]{16,512})$/i.exec(authorization ?? '')?.[1];
   if (token === undefined) throw new MendgateError('Unauthorized', 'authentication required', hint);
   const stored = await loadItem(store, schemas.token, keys.token(hashSecret(token)));

@@ -217,12 +217,12 @@ describe('collectClusterState', () => {
     ['Unavailable', new MendgateError('Unavailable', 'connect ECONNREFUSED', 'x'), 'unavailable: connect ECONNREFUSED'],
     [
       'a kind missing from the snapshot',
-      new MendgateError('NotFound', 'not in the snapshot', 'x'),
+      new MendgateError('NotFound', 'pods', 'x', { absentFrom: 'snapshot' }),
       'not in the snapshot',
     ],
     [
       'a kind missing from the demo cluster',
-      new MendgateError('Unsupported', 'list of Pod is not simulated', 'x'),
+      new MendgateError('Unsupported', 'pods', 'x', { absentFrom: 'simulation' }),
       'not simulated',
     ],
     ['an unsupported kind', new MendgateError('NotFound', 'no such resource', 'x'), 'not served: no such resource'],
