@@ -1,88 +1,59 @@
-import { type DefinitionLocation, runtimeError, stateError } from './errors.ts';
-import { loadResultPath, loadSourcePath } from './fields.ts';
-import { isTooLarge, type Json, type JsonObject, maxPayloadBytes, stringifyJson } from './json.ts';
-import { loadTemplate, type Template } from './payload-template.ts';
-import { type ReferencePath, readPath, writePath } from './reference-path.ts';
+// How a state selects its input and builds its output. See AWS, "Processing input and output".
+import { runtimeError, stateError } from './errors.ts';
+import { isObject, isTooLarge, type Json, maxPayloadBytes, stringifyJson } from './json.ts';
+import { parseReferencePath, type ReferencePath, readPath, writePath } from './reference-path.ts';
 import type { StateFrame } from './state.ts';
 
-/**
- * Applies InputPath, Parameters, ResultSelector, ResultPath and OutputPath.
- *
- * @see AWS, "Processing input and output".
- */
-export interface DataFlow {
-  /** Applies InputPath. Throws States.Runtime if the path does not resolve. */
-  effectiveInput(frame: StateFrame): Json;
-  /** Applies InputPath and then Parameters. */
-  payload(frame: StateFrame): Json;
-  /** Builds the output from a result. Throws States.ResultPathMatchFailure if ResultPath cannot be applied. */
-  output(frame: StateFrame, result: Json): Json;
-  /** Builds the output of a state that has no result (Choice, Wait, Succeed). */
-  passThrough(frame: StateFrame): Json;
-  readonly readsTaskToken: boolean;
-}
+/** InputPath, OutputPath or ResultPath. It can be null, which differs from leaving it out. */
+type OptionalPath = ReferencePath | null | undefined;
 
-/** Parses the input and output processing fields of a state. */
-export function loadDataFlow(raw: JsonObject, location: DefinitionLocation, hasTaskToken = false): DataFlow {
-  const inputPath = raw.InputPath === null ? null : loadSourcePath(raw.InputPath, location.child('InputPath'));
-  const outputPath = raw.OutputPath === null ? null : loadSourcePath(raw.OutputPath, location.child('OutputPath'));
-  const resultPath = loadResultPath(raw.ResultPath, location.child('ResultPath'));
-  const parameters = loadOptionalTemplate(raw.Parameters, location.child('Parameters'), hasTaskToken);
-  const selector = loadOptionalTemplate(raw.ResultSelector, location.child('ResultSelector'), false);
-
-  const effectiveInput = (frame: StateFrame) => selectPath(inputPath, frame.input, frame, 'InputPath');
-  const applyOutputPath = (frame: StateFrame, value: Json) =>
-    checkPayloadSize(selectPath(outputPath, value, frame, 'OutputPath'));
-  return {
-    effectiveInput,
-    payload: (frame) => {
-      const input = effectiveInput(frame);
-      return checkPayloadSize(parameters === undefined ? input : parameters.render({ input, context: frame.context }));
-    },
-    output: (frame, result) => {
-      const selected = selector === undefined ? result : selector.render({ input: result, context: frame.context });
-      // ResultPath applies to the raw input, before InputPath (specification, "Input and output processing").
-      const combined =
-        resultPath === null
-          ? frame.input
-          : resultPath === undefined
-            ? selected
-            : writePath(resultPath, frame.input, selected);
-      return applyOutputPath(frame, combined);
-    },
-    passThrough: (frame) => applyOutputPath(frame, effectiveInput(frame)),
-    readsTaskToken: parameters?.readsTaskToken ?? false,
-  };
-}
-
-function loadOptionalTemplate(
-  raw: Json | undefined,
-  location: DefinitionLocation,
-  hasTaskToken: boolean,
-): Template | undefined {
-  return raw === undefined ? undefined : loadTemplate(raw, location, hasTaskToken);
-}
-
-/** A null InputPath or OutputPath selects an empty object. */
-function selectPath(path: ReferencePath | null | undefined, value: Json, frame: StateFrame, field: string): Json {
-  if (path === null) return {};
-  return path === undefined ? value : resolvePath(path, value, frame, field);
-}
+/** Reads a path from `value` or the context object. Returns undefined if it does not resolve. */
+export const findValue = (path: ReferencePath, value: Json, frame: StateFrame): Json | undefined =>
+  readPath(path, path.context ? frame.context : value);
 
 /**
- * Reads a path from the input or the context object.
+ * Selects a part of a value. Without a path that is the whole value, and with null it is an empty object.
  *
  * @throws StateError `States.Runtime` if the path does not resolve.
  */
-export function resolvePath(path: ReferencePath, input: Json, frame: StateFrame, field: string): Json {
-  const found = readPath(path, path.context ? frame.context : input);
-  if (found === undefined)
-    throw runtimeError(`Invalid path '${path.text}' in ${field}: it could not be found in the input`);
+export function select(path: OptionalPath, value: Json, frame: StateFrame): Json {
+  if (path === null) return {};
+  if (path === undefined) return value;
+  const found = findValue(path, value, frame);
+  if (found === undefined) throw runtimeError(`Invalid path '${path.text}': it could not be found in the input`);
   return found;
 }
 
+/**
+ * Fills in the fields of Parameters or ResultSelector that end in `.$`. The definition's schema has checked their paths.
+ *
+ * @throws StateError `States.ParameterPathFailure` if a path does not resolve.
+ */
+export function renderTemplate(template: Json, value: Json, frame: StateFrame): Json {
+  if (Array.isArray(template)) return template.map((item) => renderTemplate(item, value, frame));
+  if (!isObject(template)) return template;
+  const fields = Object.entries(template).map(([key, field]) => {
+    if (!key.endsWith('.$')) return [key, renderTemplate(field, value, frame)];
+    const found = findValue(parseReferencePath(field as string) as ReferencePath, value, frame);
+    if (found === undefined)
+      throw stateError('States.ParameterPathFailure', `The path ${field} could not be found in the input`);
+    return [key.slice(0, -2), found];
+  });
+  return Object.fromEntries(fields);
+}
+
+/**
+ * Puts a result into a state's raw input. Without a path it replaces the input, and with null it is discarded.
+ *
+ * @throws StateError `States.ResultPathMatchFailure` if the path conflicts with the input.
+ */
+export function applyResultPath(path: OptionalPath, input: Json, result: Json): Json {
+  if (path === null) return input;
+  return path === undefined ? result : writePath(path, input, result);
+}
+
 /** AWS applies the size limit to the state's output and to its input after Parameters. */
-function checkPayloadSize(value: Json): Json {
+export function checkPayloadSize(value: Json): Json {
   if (!isTooLarge(stringifyJson(value))) return value;
   throw stateError(
     'States.DataLimitExceeded',

@@ -1,9 +1,10 @@
+import { isDeepStrictEqual } from 'node:util';
 import { createAdvance, getAttemptId, type InFlightAttempts } from './advance.ts';
 import { createTaskCallbacks, type TaskCallbacks } from './callbacks.ts';
-import { createLocation, type DefinitionProblem, InvalidDefinitionError } from './errors.ts';
+import { InvalidDefinitionError } from './errors.ts';
 import { type EvaluationEnvironment, isOverdue } from './evaluate.ts';
 import { type Execution, markFailed } from './execution.ts';
-import { isJsonEqual, isTooLarge, maxPayloadBytes, parseJson, stringifyJson } from './json.ts';
+import { isTooLarge, maxPayloadBytes, parseJson, stringifyJson } from './json.ts';
 import type { EngineOptions } from './options.ts';
 import { formatTimestamp } from './timestamp.ts';
 
@@ -57,7 +58,7 @@ export function createEngine(options: EngineOptions): Engine {
       if (executions.create(row)) return 'started';
       const existing = executions.get(row.id);
       const isSameInput =
-        existing?.status === 'running' && isJsonEqual(parseJson(existing.executionInput), parseJson(text));
+        existing?.status === 'running' && isDeepStrictEqual(parseJson(existing.executionInput), parseJson(text));
       return isSameInput ? 'running-same' : 'exists';
     },
     due(limit = 100) {
@@ -105,15 +106,8 @@ function createInitialRow(machine: string, name: string, state: string, input: s
 }
 
 function validateMachines({ machines, tasks }: EngineOptions): void {
-  const problems: DefinitionProblem[] = [];
-  for (const [name, machine] of Object.entries(machines)) {
-    const location = createLocation(problems).child(name);
-    if (!namePattern.test(name)) location.report('a state machine name must be 1 to 80 letters, digits, - or _');
-    for (const [state, { task }] of machine.states) {
-      if (task === undefined || Object.hasOwn(tasks, task.functionName)) continue;
-      const childLocation = location.child('States').child(state).child('Parameters').child('FunctionName');
-      childLocation.report(`unknown task ${task.functionName}; expected one of ${Object.keys(tasks).join(', ')}`);
-    }
-  }
-  if (problems.length > 0) throw new InvalidDefinitionError(problems);
+  for (const [name, machine] of Object.entries(machines))
+    for (const [state, { task }] of machine.states)
+      if (task !== undefined && !Object.hasOwn(tasks, task.functionName))
+        throw new InvalidDefinitionError(`State ${state} of ${name} calls the unknown task ${task.functionName}.`);
 }

@@ -1,37 +1,8 @@
-/** A validation error in a state machine definition. */
-export interface DefinitionProblem {
-  /** Location such as `/States/Execute plan/Retry/0`, or `/` for the top level. */
-  path: string;
-  message: string;
-}
+import { format } from 'node:util';
 
-/** Thrown when a definition fails validation. Lists all problems. */
+/** Thrown when a definition fails validation. Its message lists the problems. */
 export class InvalidDefinitionError extends Error {
-  readonly problems: DefinitionProblem[];
-  constructor(problems: DefinitionProblem[]) {
-    super(`The state machine definition has ${problems.length === 1 ? 'a problem' : `${problems.length} problems`}:
-${problems.map((p) => `  ${p.path}: ${p.message}`).join('\n')}`);
-    this.name = 'InvalidDefinitionError';
-    this.problems = problems;
-  }
-}
-
-/** A position in a definition at which problems can be reported. */
-export interface DefinitionLocation {
-  readonly path: string;
-  child(key: string | number): DefinitionLocation;
-  report(message: string): void;
-}
-
-/** Creates a location that appends reported problems to `problems`. */
-export function createLocation(problems: DefinitionProblem[], path = ''): DefinitionLocation {
-  return {
-    path: path === '' ? '/' : path,
-    child: (key) => createLocation(problems, `${path}/${key}`),
-    report: (message) => {
-      problems.push({ path: path === '' ? '/' : path, message });
-    },
-  };
+  override name = 'InvalidDefinitionError';
 }
 
 /** A named States Language error, which Retry and Catch can handle. */
@@ -61,31 +32,13 @@ export const runtimeError = (cause: string): StateError => stateError('States.Ru
  * are truncated so that the cause remains valid JSON.
  */
 export function handlerError(thrown: unknown): StateError {
-  const errorType = getErrorName(thrown);
-  let errorMessage = getErrorMessage(thrown);
+  const { name, message } = thrown instanceof Error ? thrown : { name: 'Error', message: format(thrown) };
+  const errorType = name.slice(0, maxErrorLength);
+  let errorMessage = message.slice(0, maxCauseLength);
   let cause = JSON.stringify({ errorType, errorMessage });
   while (cause.length > maxCauseLength && errorMessage !== '') {
     errorMessage = errorMessage.slice(0, Math.floor(errorMessage.length / 2));
     cause = JSON.stringify({ errorType, errorMessage });
   }
   return stateError(errorType, cause);
-}
-
-// Reading a property can throw if the value is a Proxy or has a getter.
-function getErrorName(thrown: unknown): string {
-  try {
-    const name = (thrown as { name?: unknown } | null | undefined)?.name;
-    return typeof name === 'string' && name !== '' ? name.slice(0, maxErrorLength) : 'Error';
-  } catch {
-    return 'Error';
-  }
-}
-
-function getErrorMessage(thrown: unknown): string {
-  try {
-    const message = (thrown as { message?: unknown } | null | undefined)?.message;
-    return (typeof message === 'string' ? message : String(thrown)).slice(0, maxCauseLength);
-  } catch {
-    return 'the thrown value cannot be converted to a string';
-  }
 }

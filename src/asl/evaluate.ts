@@ -60,10 +60,10 @@ export function handleStateError(
   env: EvaluationEnvironment,
   error: StateError,
 ): Execution {
-  const retry = applyRetry(state.retry, row.retries, error.error, env.random);
+  const retry = applyRetry(state.retry ?? [], row.retries, error.error, env.random);
   if (retry !== undefined) return markSleeping(row, Date.parse(env.now) + retry.delayMs, retry.retries);
   try {
-    const fallback = applyCatch(state.catch, parseJson(row.input), error);
+    const fallback = applyCatch(state.catch ?? [], parseJson(row.input), error);
     if (fallback === undefined) return markFailed(row, error.error, error.message, env.now);
     const output = stringifyJson(fallback.output);
     if (!isTooLarge(output)) return enterState(row, fallback.next, output, env.now);

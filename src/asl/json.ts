@@ -1,5 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
-
 /** Any JSON value. */
 export type Json = null | boolean | number | string | Json[] | JsonObject;
 /** A JSON object. */
@@ -13,11 +11,6 @@ export const maxPayloadBytes = 262_144;
 /** Whether a value is an object other than null or an array. */
 export function isObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
-/** Structural equality that ignores key order. */
-export function isJsonEqual(a: Json, b: Json): boolean {
-  return a === b || isDeepStrictEqual(a, b);
 }
 
 /**
@@ -35,9 +28,4 @@ export function parseJson(text: string): Json {
 }
 
 /** Whether a string exceeds the payload limit when encoded as UTF-8. */
-export function isTooLarge(text: string): boolean {
-  // Avoid encoding where possible: one UTF-16 code unit is one to three bytes of UTF-8.
-  if (text.length > maxPayloadBytes) return true;
-  if (text.length * 3 <= maxPayloadBytes) return false;
-  return new TextEncoder().encode(text).length > maxPayloadBytes;
-}
+export const isTooLarge = (text: string): boolean => Buffer.byteLength(text) > maxPayloadBytes;

@@ -1,23 +1,18 @@
-import { createLocation, type DefinitionLocation, type DefinitionProblem, InvalidDefinitionError } from './errors.ts';
-import { checkFields, readString } from './fields.ts';
-import { isObject, type Json, type JsonObject } from './json.ts';
-import { normalizeDefinition } from './normalize-definition.ts';
-import type { State, StateLoader } from './state.ts';
-import { loadChoice } from './states/choice.ts';
-import { loadPass } from './states/pass.ts';
-import { loadTask } from './states/task.ts';
-import { loadFail, loadSucceed } from './states/terminal.ts';
-import { loadWait } from './states/wait.ts';
-
-/** Loaders of the supported state types. */
-const stateLoaders: Record<string, StateLoader> = {
-  Choice: loadChoice,
-  Fail: loadFail,
-  Pass: loadPass,
-  Succeed: loadSucceed,
-  Task: loadTask,
-  Wait: loadWait,
-};
+import * as z from 'zod';
+import { applyResultPath, checkPayloadSize, findValue, renderTemplate, select } from './data-flow.ts';
+import {
+  type Comparison,
+  invokeWithToken,
+  MachineDefinition,
+  type StateDefinition,
+  TimeoutSeconds,
+  Timestamp,
+  WaitSeconds,
+} from './definition.ts';
+import { InvalidDefinitionError, runtimeError, stateError } from './errors.ts';
+import type { Json, JsonObject } from './json.ts';
+import type { ReferencePath } from './reference-path.ts';
+import type { State, StateCommand, StateFrame } from './state.ts';
 
 /** A validated state machine. */
 export interface StateMachine {
@@ -25,106 +20,112 @@ export interface StateMachine {
   readonly states: ReadonlyMap<string, State>;
 }
 
-const maxNameLength = 80;
-
 /**
  * Validates and compiles a States Language definition.
  *
  * @param definition - Parsed JSON.
- * @param substitutions - Values for `${Name}` placeholders. Each one must be used.
- * @throws InvalidDefinitionError listing everything that is invalid on AWS or unsupported by this interpreter.
+ * @param taskNames - The task for each `FunctionName` that is a placeholder, such as `${TriageIncident}`.
+ * @throws InvalidDefinitionError if the definition is invalid, or unsupported by this interpreter.
  */
-export function loadMachine(definition: unknown, substitutions: Record<string, string>): StateMachine {
-  const problems: DefinitionProblem[] = [];
-  const raw = normalizeDefinition(definition, substitutions, problems);
-  const machine = raw === undefined ? undefined : parseMachine(raw, createLocation(problems));
-  if (machine === undefined || problems.length > 0) throw new InvalidDefinitionError(problems);
-  return machine;
+export function loadMachine(definition: unknown, taskNames: Readonly<Record<string, string>> = {}): StateMachine {
+  const parsed = MachineDefinition.safeParse(definition);
+  if (!parsed.success) throw new InvalidDefinitionError(z.prettifyError(parsed.error));
+  const { StartAt, States } = parsed.data;
+  const names = new Map(Object.entries(taskNames));
+  const states = Object.entries(States).map(([name, state]) => [name, compileState(state, names)] as const);
+  return { startAt: StartAt, states: new Map(states) };
 }
 
-function parseMachine(raw: Json, location: DefinitionLocation): StateMachine | undefined {
-  if (!isObject(raw)) {
-    location.report('a definition must be a parsed JSON object with StartAt and States');
-    return undefined;
-  }
-  checkFields(raw, ['Comment', 'StartAt', 'States', 'Version', 'QueryLanguage'], location);
-  if (raw.Version !== undefined && raw.Version !== '1.0')
-    location.child('Version').report('only version "1.0" is supported');
-  const language = raw.QueryLanguage;
-  if (language !== undefined && language !== 'JSONPath')
-    location.child('QueryLanguage').report('only JSONPath is supported');
-  const childLocation = location.child('States');
-  if (!isObject(raw.States) || Object.keys(raw.States).length === 0) {
-    childLocation.report('at least one state is required');
-    return undefined;
-  }
-  const states = loadStates(raw.States, childLocation);
-  const startAt = readString(raw, 'StartAt', location);
-  if (raw.StartAt === undefined) location.child('StartAt').report('StartAt is missing: specify the first state');
-  else if (startAt !== undefined && !Object.hasOwn(raw.States, startAt))
-    location.child('StartAt').report(describeUnknownState(startAt));
-  checkTargets(states, startAt, new Set(Object.keys(raw.States)), childLocation);
-  return { startAt: startAt ?? '', states };
-}
-
-function loadStates(raw: JsonObject, location: DefinitionLocation): Map<string, State> {
-  const states = new Map<string, State>();
-  for (const [name, state] of Object.entries(raw)) {
-    const childLocation = location.child(name);
-    const length = [...name].length;
-    if (length > maxNameLength)
-      childLocation.report(`a state name is limited to ${maxNameLength} characters, found ${length}`);
-    if (name === '') childLocation.report('a state name must not be empty');
-    if (!isObject(state)) {
-      childLocation.report('a state must be an object with Type');
-      continue;
-    }
-    const type = state.Type;
-    const loadState = typeof type === 'string' && Object.hasOwn(stateLoaders, type) ? stateLoaders[type] : undefined;
-    if (loadState === undefined)
-      childLocation
-        .child('Type')
-        .report(`Type must be one of ${Object.keys(stateLoaders).join(', ')}; ${describeInvalidType(type)}`);
-    else states.set(name, loadState(state, childLocation));
-  }
-  return states;
-}
-
-function describeInvalidType(type: Json | undefined): string {
-  if (type === undefined) return 'it is missing';
-  return type === 'Map' || type === 'Parallel'
-    ? `${type} is not supported yet: do the work in a single task`
-    : `found ${JSON.stringify(type)}`;
-}
-
-function checkTargets(
-  states: Map<string, State>,
-  startAt: string | undefined,
-  names: ReadonlySet<string>,
-  location: DefinitionLocation,
-): void {
-  for (const state of states.values()) {
-    for (const target of state.targets) {
-      // A missing Next was already reported.
-      if (target.state !== '' && !names.has(target.state)) target.location.report(describeUnknownState(target.state));
-    }
-  }
-  // Reachability cannot be checked if a state failed to load, because its transitions are unknown.
-  if (startAt === undefined || !names.has(startAt) || states.size < names.size) return;
-  const reached = new Set<string>();
-  const pending = [startAt];
-  for (let name = pending.pop(); name !== undefined; name = pending.pop()) {
-    if (reached.has(name)) continue;
-    reached.add(name);
-    pending.push(...(states.get(name)?.targets.map((target) => target.state) ?? []));
-  }
-  for (const name of states.keys()) {
-    if (!reached.has(name))
-      location.child(name).report('unreachable from StartAt: add a transition to this state or remove it');
-  }
-  if (![...reached].some((name) => states.get(name)?.isTerminal)) {
-    location.report('no reachable state ends the execution: add "End": true, a Succeed or a Fail');
+function compileState(state: StateDefinition, taskNames: ReadonlyMap<string, string>): State {
+  switch (state.Type) {
+    case 'Task':
+      return compileTask(state, taskNames.get(state.Parameters.FunctionName) ?? state.Parameters.FunctionName);
+    case 'Wait':
+      return {
+        enter: (frame) => ({ kind: 'sleep', until: getWakeTime(state, frame) }),
+        wake: (frame) => leave(state, frame, getInput(state, frame)),
+      };
+    case 'Choice':
+      return { enter: (frame) => choose(state, frame) };
+    case 'Pass':
+      return { enter: (frame) => pass(state, frame) };
+    case 'Succeed':
+      return { enter: (frame) => leave(state, frame, getInput(state, frame)) };
+    case 'Fail':
+      return { enter: () => ({ kind: 'fail', error: state.Error, cause: state.Cause }) };
   }
 }
 
-const describeUnknownState = (name: string): string => `unknown state ${JSON.stringify(name)}`;
+type Paths = Pick<StateDefinition<'Succeed'>, 'InputPath' | 'OutputPath'>;
+
+const getInput = ({ InputPath }: Paths, frame: StateFrame): Json => select(InputPath, frame.input, frame);
+
+/** Applies OutputPath, and moves to the next state or ends the execution. */
+function leave(state: Paths & { Next?: string | undefined }, frame: StateFrame, value: Json): StateCommand {
+  const output = checkPayloadSize(select(state.OutputPath, value, frame));
+  return state.Next === undefined ? { kind: 'succeed', output } : { kind: 'transition', next: state.Next, output };
+}
+
+/** Reads a time or a number of seconds from a state's input. */
+function readField<Value>(schema: z.ZodType<Value>, path: ReferencePath, state: Paths, frame: StateFrame): Value {
+  const parsed = schema.safeParse(select(path, getInput(state, frame), frame));
+  if (!parsed.success) throw runtimeError(`Invalid value at ${path.text}: ${parsed.error.issues[0]?.message}`);
+  return parsed.data;
+}
+
+function compileTask(state: StateDefinition<'Task'>, functionName: string): State {
+  const { Parameters, ResultSelector, TimeoutSecondsPath } = state;
+  const waitsForToken = state.Resource === invokeWithToken;
+  return {
+    retry: state.Retry,
+    catch: state.Catch,
+    task: { functionName, waitsForToken },
+    enter(frame) {
+      const parameters = checkPayloadSize(renderTemplate(Parameters as Json, getInput(state, frame), frame));
+      const timeoutSeconds = TimeoutSecondsPath
+        ? readField(TimeoutSeconds, TimeoutSecondsPath, state, frame)
+        : state.TimeoutSeconds;
+      // Lambda defaults the payload to an empty object.
+      const payload = (parameters as JsonObject).Payload ?? {};
+      return { kind: 'call', payload, ...(timeoutSeconds !== undefined && { timeoutSeconds }) };
+    },
+    finish(frame, output) {
+      // A direct result is wrapped like the response of Lambda's Invoke. That of SendTaskSuccess is used as it is.
+      const response = waitsForToken ? output : { ExecutedVersion: '$LATEST', Payload: output, StatusCode: 200 };
+      const result = ResultSelector === undefined ? response : renderTemplate(ResultSelector, response, frame);
+      return leave(state, frame, applyResultPath(state.ResultPath, frame.input, result));
+    },
+  };
+}
+
+/** The delay is measured from the entry into the state, so a restart does not reset it. */
+function getWakeTime(state: StateDefinition<'Wait'>, frame: StateFrame): number {
+  const { SecondsPath, TimestampPath } = state;
+  const timestamp = TimestampPath ? readField(Timestamp, TimestampPath, state, frame) : state.Timestamp;
+  if (timestamp !== undefined) return Date.parse(timestamp);
+  const seconds = SecondsPath ? readField(WaitSeconds, SecondsPath, state, frame) : (state.Seconds ?? 0);
+  return frame.enteredAt + seconds * 1000;
+}
+
+/** Follows the first rule that matches, or else Default. */
+function choose(state: StateDefinition<'Choice'>, frame: StateFrame): StateCommand {
+  const input = getInput(state, frame);
+  const isTrue = (comparison: Comparison): boolean => {
+    const { Variable } = comparison;
+    if ('IsPresent' in comparison) return (findValue(Variable, input, frame) !== undefined) === comparison.IsPresent;
+    const value = select(Variable, input, frame);
+    return 'IsNull' in comparison ? (value === null) === comparison.IsNull : value === comparison.StringEquals;
+  };
+  const match = state.Choices.find((rule) => ('And' in rule ? rule.And.every(isTrue) : isTrue(rule)));
+  const Next = match?.Next ?? state.Default;
+  if (Next === undefined) throw stateError('States.NoChoiceMatched', 'No rule matched and there is no Default');
+  return leave({ ...state, Next }, frame, input);
+}
+
+/** The result is `Result` if that is set, and otherwise the input after Parameters. */
+function pass(state: StateDefinition<'Pass'>, frame: StateFrame): StateCommand {
+  const input = getInput(state, frame);
+  const payload = state.Parameters === undefined ? input : renderTemplate(state.Parameters, input, frame);
+  const result = state.Result === undefined ? checkPayloadSize(payload) : state.Result;
+  return leave(state, frame, applyResultPath(state.ResultPath, frame.input, result));
+}

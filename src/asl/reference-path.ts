@@ -8,67 +8,16 @@ export interface ReferencePath {
   readonly steps: readonly (string | number)[];
 }
 
-/** The result of parsing an invalid reference path. */
-export class InvalidPath {
-  readonly message: string;
-  constructor(message: string) {
-    this.message = message;
-  }
-}
+const stepPattern = /\.([\p{L}\p{N}_-]+)|\[(0|[1-9]\d{0,8})\]|\['((?:[^'\\]|\\['\\])+)'\]/guy;
 
-const maxLength = 256;
-const namePattern = /[\p{L}\p{N}_-]+/uy;
-const indexPattern = /\[(0|[1-9]\d{0,8})\]/y;
-const quotedPattern = /\['((?:[^'\\]|\\['\\])+)'\]/y;
-const syntaxHint = "use $, $.name, $['a name'] or $.list[0]";
-
-/** Parses a reference path, the subset of JSONPath that selects a single value. */
-export function parseReferencePath(text: string): ReferencePath | InvalidPath {
-  if (text.length > maxLength)
-    return new InvalidPath(`a path is limited to ${maxLength} characters, found ${text.length}`);
+/** Parses a reference path, the subset of JSONPath that selects a single value. Returns undefined for any other text. */
+export function parseReferencePath(text: string): ReferencePath | undefined {
   const context = text.startsWith('$$');
-  if (!text.startsWith('$')) return new InvalidPath(`${JSON.stringify(text)} is not a path: ${syntaxHint}`);
-  const steps: (string | number)[] = [];
-  let position = context ? 2 : 1;
-  while (position < text.length) {
-    const step = parseStep(text, position);
-    if (step === undefined) return new InvalidPath(describeSyntaxError(text, position));
-    steps.push(step.value);
-    position = step.end;
-  }
+  const root = context ? '$$' : '$';
+  const matches = [...text.slice(root.length).matchAll(stepPattern)];
+  if (root + matches.map(([step]) => step).join('') !== text) return undefined;
+  const steps = matches.map(([, name, index, quoted]) => name ?? quoted?.replace(/\\(['\\])/g, '$1') ?? Number(index));
   return { text, context, steps };
-}
-
-function parseStep(text: string, position: number): { value: string | number; end: number } | undefined {
-  if (text[position] === '.') {
-    namePattern.lastIndex = position + 1;
-    const name = namePattern.exec(text);
-    return name === null ? undefined : { value: name[0], end: namePattern.lastIndex };
-  }
-  indexPattern.lastIndex = position;
-  const index = indexPattern.exec(text);
-  if (index !== null) return { value: Number(index[1]), end: indexPattern.lastIndex };
-  quotedPattern.lastIndex = position;
-  const quoted = quotedPattern.exec(text);
-  return quoted === null
-    ? undefined
-    : { value: (quoted[1] as string).replace(/\\(['\\])/g, '$1'), end: quotedPattern.lastIndex };
-}
-
-function describeSyntaxError(text: string, position: number): string {
-  const rest = text.slice(position);
-  const construct = rest.startsWith('..')
-    ? 'recursive descent (..)'
-    : /^\.?\*|^\[\*/.test(rest)
-      ? 'a wildcard (*)'
-      : rest.startsWith('[?')
-        ? 'a filter ([?…])'
-        : /^\[[^\]]*:/.test(rest)
-          ? 'a slice ([a:b])'
-          : /^\[-\d/.test(rest)
-            ? 'a negative index'
-            : `${JSON.stringify(rest.slice(0, 20))}`;
-  return `${text}: ${construct} is not allowed in a reference path: ${syntaxHint}, or select the value in the task`;
 }
 
 /** Returns the value at a path, or undefined if the path does not resolve. */

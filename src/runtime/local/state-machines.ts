@@ -17,18 +17,14 @@ const toPlaceholderName = (stateName: string): string =>
     .map((word) => word.charAt(0).toUpperCase() + word.slice(1).toLowerCase())
     .join('');
 
-function loadDefinition(definition: unknown): StateMachine {
-  const text = JSON.stringify(definition);
-  const usedSteps = workflowSteps.filter((step) => text.includes(`\${${toPlaceholderName(step.name)}}`));
-  return loadMachine(definition, Object.fromEntries(usedSteps.map((step) => [toPlaceholderName(step.name), step.id])));
-}
+const stepIds = Object.fromEntries(workflowSteps.map((step) => [`\${${toPlaceholderName(step.name)}}`, step.id]));
 
 type StateMachines = Readonly<Record<'investigation' | 'remediation', StateMachine>>;
 let machines: StateMachines | undefined;
 
 /** Loads the same definitions that are deployed to AWS, once, replacing each placeholder with its step ID. */
 export function loadStateMachines(): StateMachines {
-  machines ??= { investigation: loadDefinition(investigation), remediation: loadDefinition(remediation) };
+  machines ??= { investigation: loadMachine(investigation, stepIds), remediation: loadMachine(remediation, stepIds) };
   return machines;
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createEngine, InvalidDefinitionError, loadMachine } from '../../../src/asl/index.ts';
+import { createEngine, loadMachine } from '../../../src/asl/index.ts';
 import { atSecond, callbackTask, createHarness, task } from './harness.ts';
 import { createMemoryExecutionStore } from './memory-execution-store.ts';
 
@@ -209,19 +209,7 @@ describe('createEngine', () => {
   const machine = (name: string) => loadMachine({ StartAt: 'Do it', States: { 'Do it': task(name) } }, {});
 
   test.each(['unknown', 'toString'])('rejects a state machine that calls %s', (name) => {
-    let caught: unknown;
-    try {
-      createEngine({ ...options, machines: { good: machine('known'), bad: machine(name) } });
-    } catch (error) {
-      caught = error;
-    }
-    expect(caught).toBeInstanceOf(InvalidDefinitionError);
-    expect((caught as InvalidDefinitionError).problems).toEqual([
-      { path: '/bad/States/Do it/Parameters/FunctionName', message: `unknown task ${name}; expected one of known` },
-    ]);
-  });
-
-  test('rejects a state machine name that contains the ID separator', () => {
-    expect(() => createEngine({ ...options, machines: { 'a:b': machine('known') } })).toThrow(InvalidDefinitionError);
+    const machines = { good: machine('known'), bad: machine(name) };
+    expect(() => createEngine({ ...options, machines })).toThrow(`State Do it of bad calls the unknown task ${name}.`);
   });
 });

@@ -63,7 +63,7 @@ export function virtualClock(): EngineHarness['clock'] {
 
 /** Creates an engine with a virtual clock and one state machine, `m`, which starts at the first state. */
 export function createHarness(states: States, options: HarnessOptions = {}): EngineHarness {
-  const machine = loadMachine({ StartAt: Object.keys(states)[0], States: states }, {});
+  const machine = loadMachine({ StartAt: Object.keys(states)[0], States: states });
   const store = options.store ?? createMemoryExecutionStore();
   const clock = options.clock ?? virtualClock();
   let tokenCount = 0;

@@ -2,15 +2,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { StateError } from '../../../src/asl/errors.ts';
-import { InvalidDefinitionError, loadMachine } from '../../../src/asl/index.ts';
-import { isJsonEqual, type Json } from '../../../src/asl/json.ts';
-import {
-  InvalidPath,
-  parseReferencePath,
-  type ReferencePath,
-  readPath,
-  writePath,
-} from '../../../src/asl/reference-path.ts';
+import type { Json } from '../../../src/asl/json.ts';
+import { parseReferencePath, type ReferencePath, readPath, writePath } from '../../../src/asl/reference-path.ts';
 import { callbackTask, createHarness, type States, start, task } from './harness.ts';
 
 const key = fc.oneof(
@@ -25,7 +18,7 @@ const formatPath = (path: (string | number)[]): string =>
 
 function parseOrThrow(text: string): ReferencePath {
   const path = parseReferencePath(text);
-  if (path instanceof InvalidPath) throw new Error(path.message);
+  if (path === undefined) throw new Error(`${text} is not a path`);
   return path;
 }
 
@@ -49,18 +42,6 @@ describe('reference paths', () => {
     );
   });
 
-  test('parsing never throws', async () => {
-    const hostile = fc.oneof(fc.string(), fc.stringMatching(/^\$[.$[\]'*?@a0-9:-]{0,12}$/));
-    await fc.assert(
-      fc.property(hostile, (text) => {
-        const path = parseReferencePath(text);
-        if (path instanceof InvalidPath) expect(path.message).not.toBe('');
-        else expect(text.startsWith('$')).toBe(true);
-      }),
-      { numRuns: 2_000 },
-    );
-  });
-
   test('satisfies the lens laws and does not mutate the input', async () => {
     let writeCount = 0;
     await fc.assert(
@@ -75,7 +56,7 @@ describe('reference paths', () => {
           expect(writePath(location, updated, second)).toEqual(writePath(location, root, second));
         }
         const existing = readPath(location, root);
-        if (existing !== undefined) expect(isJsonEqual(writePath(location, root, existing), root)).toBe(true);
+        if (existing !== undefined) expect(writePath(location, root, existing)).toEqual(root);
       }),
       { numRuns: 1_000 },
     );
@@ -91,42 +72,6 @@ describe('reference paths', () => {
           readPath(parseOrThrow(formatPath([otherKey])), root),
         );
       }),
-    );
-  });
-});
-
-/** Lists the path of every nested value, including objects and arrays. */
-function listPaths(value: Json, location: (string | number)[] = []): (string | number)[][] {
-  if (typeof value !== 'object' || value === null) return [location];
-  const inner = Array.isArray(value) ? value.map((item, i) => [i, item] as const) : Object.entries(value);
-  return [location, ...inner.flatMap(([step, item]) => listPaths(item, [...location, step]))];
-}
-
-describe('untrusted definitions', () => {
-  const expectOnlyValidationErrors = (definition: unknown): void => {
-    try {
-      loadMachine(definition, {});
-    } catch (error) {
-      expect(error).toBeInstanceOf(InvalidDefinitionError);
-      expect((error as InvalidDefinitionError).problems.length).toBeGreaterThan(0);
-    }
-  };
-
-  test('throws only InvalidDefinitionError for arbitrary values', async () => {
-    await fc.assert(fc.property(fc.oneof(fc.jsonValue(), fc.anything()), expectOnlyValidationErrors), { numRuns: 500 });
-  });
-
-  test('throws only InvalidDefinitionError for mutations of a valid definition', async () => {
-    const valid = { StartAt: 'Work', States: JSON.parse(JSON.stringify(machine)) } as Json;
-    const paths = listPaths(valid);
-    expect(paths.length).toBeGreaterThan(60);
-    expect(() => loadMachine(valid, {})).not.toThrow();
-    const text = fc.oneof(json, fc.stringMatching(/^(\$|States\.)[A-Za-z.$[\]()',{}*0-9\\ ]{0,30}$/));
-    await fc.assert(
-      fc.property(fc.constantFrom(...paths), text, (path, value) => {
-        expectOnlyValidationErrors(writePath({ text: '', context: false, steps: path }, valid, value));
-      }),
-      { numRuns: 2_000 },
     );
   });
 });

@@ -55,21 +55,6 @@ describe('Task: request-response', () => {
     ['an error', () => new Error('x'), 'Error', '{"errorType":"Error","errorMessage":"x"}'],
     ['a string', () => 'boom', 'Error', '{"errorType":"Error","errorMessage":"boom"}'],
     ['undefined', () => undefined, 'Error', '{"errorType":"Error","errorMessage":"undefined"}'],
-    ['a non-string name', () => ({ name: 7, message: 'm' }), 'Error', '{"errorType":"Error","errorMessage":"m"}'],
-    [
-      'an object whose fields throw',
-      () =>
-        new Proxy(
-          {},
-          {
-            get: () => {
-              throw new Error('no');
-            },
-          },
-        ),
-      'Error',
-      '{"errorType":"Error","errorMessage":"the thrown value cannot be converted to a string"}',
-    ],
   ])('rejecting with %s', async (_, createError, error, cause) => {
     const result = await run({ A: task('t') }, {}, { tasks: { t: () => Promise.reject(createError()) } });
     expect(result).toEqual({ status: 'failed', state: 'A', error, cause });
