@@ -1,57 +1,15 @@
 import { isDeepStrictEqual } from 'node:util';
-import { applyPatch } from 'rfc6902';
 import { unescapeToken } from 'rfc6902/pointer.js';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { PatchOp } from '../../contracts/common/json.ts';
 import { formatObjectRef, Kind, KubeObject, kinds, type ObjectRef } from '../../contracts/kubernetes/core.ts';
 import type { WriteOptions } from '../../core/platform/ports/cluster.ts';
+import { applyJsonPatch, createConflictError } from '../shared/json-patch.ts';
 import { admitConfigMap, admitDeployment, admitService, throwNotSimulated } from './admission.ts';
 import type { ControllerContext } from './controllers/replica-sets.ts';
 import { formatTimestamp } from './identifiers.ts';
 import type { ConfigMapRecord, DeploymentRecord, ServiceRecord } from './state.ts';
 import { createClusterView, getObject } from './views/cluster.ts';
-
-/** More than any plan needs. A real API server accepts 10,000. */
-const maxOperations = 1_000;
-
-/**
- * Returns a patched copy of an object.
- *
- * @throws MendgateError `PreconditionFailed` if a `test` fails, `Unprocessable` if another operation fails.
- */
-function applyJsonPatch(object: KubeObject, ops: readonly PatchOp[], ref: ObjectRef): KubeObject {
-  const prefix = `patch ${formatObjectRef(ref)}`;
-  const hint = 'The plan refers to a path that does not exist in this object. Create a new plan.';
-  if (ops.length > maxOperations)
-    throw new MendgateError('Unprocessable', `${prefix}: ${ops.length} operations`, `Send at most ${maxOperations}.`);
-  const draft = structuredClone(object);
-  for (const op of ops) {
-    let failure: Error | null | undefined;
-    try {
-      [failure] = applyPatch(draft, [structuredClone(op)]);
-    } catch (error) {
-      failure = error instanceof Error ? error : new Error(String(error));
-    }
-    if (!failure || isAbsenceTest(op, failure)) continue;
-    if (op.op === 'test' && failure.name === 'TestError') {
-      const replanHint = 'The object was modified by another client. Create a new plan.';
-      throw new MendgateError(
-        'PreconditionFailed',
-        `${prefix}: ${op.path} does not have the expected value`,
-        replanHint,
-      );
-    }
-    throw new MendgateError('Unprocessable', `${prefix}: cannot ${op.op} ${op.path}`, hint);
-  }
-  const parsed = KubeObject.safeParse(draft);
-  if (!parsed.success)
-    throw new MendgateError('Unprocessable', `${prefix}: the result is not a Kubernetes object`, hint);
-  return parsed.data;
-}
-
-// The API server lets `test` with null match a missing field. RFC 6902 and the library do not.
-const isAbsenceTest = (op: PatchOp, failure: Error): boolean =>
-  op.op === 'test' && op.value === null && 'actual' in failure && failure.actual === undefined;
 
 type Fields = { [key: string]: Fields };
 
@@ -108,13 +66,16 @@ export function patchObject(
       'The object does not exist. Run the diagnosis again.',
     );
   }
-  const after = applyJsonPatch(before, ops, ref);
-  if (after.metadata.resourceVersion !== before.metadata.resourceVersion)
+  const label = formatObjectRef(ref);
+  const after = KubeObject.safeParse(applyJsonPatch(label, before, ops)).data;
+  if (after === undefined)
     throw new MendgateError(
-      'PreconditionFailed',
-      `patch ${formatObjectRef(ref)}: the object has been modified`,
-      'The object was modified by another client. Create a new plan.',
+      'Unprocessable',
+      `patch ${label}: the result is not a Kubernetes object`,
+      'Create a new plan.',
     );
+  if (after.metadata.resourceVersion !== before.metadata.resourceVersion)
+    throw createConflictError(label, 'the object has been modified');
   const { object, warnings } = admitUpdate(record, after);
   const stored = record.object;
   const annotationsChanged =

@@ -12,6 +12,7 @@ import {
   rbacGroup,
 } from '../../contracts/kubernetes/core.ts';
 import type { Cluster, ListOptions, ResourceType, WriteOptions } from '../../core/platform/ports/cluster.ts';
+import { applyJsonPatch, createConflictError } from '../shared/json-patch.ts';
 import { listReadableResources } from './access-review.ts';
 import { getApiPath, getCollectionPath, getObjectPath, validateSegment } from './api-paths.ts';
 import type { CallerInfo, Connection, RequestLimits } from './connection.ts';
@@ -22,7 +23,7 @@ import {
   listResourceTypes,
   readCapabilities,
 } from './custom-resources.ts';
-import { createConflictError, encodePatch, explainPatchFailure, isPatchFailure, pinToVersion } from './json-patch.ts';
+import { encodePatch, isPatchFailure, pinToVersion } from './json-patch.ts';
 import { type Collection, listAll, listCollection, parseResponse } from './list.ts';
 import { readLogs } from './logs.ts';
 import { readOwnNamespace } from './own-namespace.ts';
@@ -184,8 +185,8 @@ export function createKubernetesCluster(
     const object = await get(ref);
     if (object === undefined)
       throw new MendgateError('NotFound', `patch ${resource}: the object no longer exists`, 'Run the diagnosis again.');
-    const failure = await explainPatchFailure(resource, object, ops);
-    if (failure !== undefined) throw failure;
+    // The server does not report which operation has failed.
+    applyJsonPatch(resource, object, ops);
     return object;
   }
 }

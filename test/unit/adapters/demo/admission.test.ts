@@ -57,7 +57,7 @@ const table: [string, ObjectRef, PatchOp[], RegExp][] = [
     [{ op: 'replace', path: '', value: 'gone' }],
     /replace|not a Kubernetes object/,
   ],
-  ['invalid JSON Pointer', cart, add('spec/replicas', 1), /cannot add spec\/replicas/],
+  ['invalid JSON Pointer', cart, add('spec/replicas', 1), /Invalid JSON Pointer: spec\/replicas/],
   ['index out of range', cart, add(`${spec}/containers/9`, { name: 'b', image: 'b' }), /cannot add/],
   ['Service: unknown field', service, add('/spec/target', 1), /unknown field "spec\.target"/],
   ['Service: no ports', service, add('/spec/ports', []), /spec\.ports.*Required/],
