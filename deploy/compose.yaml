@@ -18,6 +18,7 @@ services:
     volumes:
       - data:/var/lib/mendgate
       - ./mendgate.yaml:/etc/mendgate/mendgate.yaml:ro
+      - ./configuration.yaml:/etc/mendgate/configuration.yaml:ro
     restart: unless-stopped
     stop_grace_period: 50s
     init: true

@@ -3,6 +3,7 @@
 
 logFormat: json
 shutdownTimeout: 20
+provision: configuration.yaml
 
 # url: https://mendgate.example.com
 # allowedHost: [mendgate]

@@ -65,6 +65,7 @@ const CheckId = z.enum([
   'stack',
   'removals',
   'data',
+  'configuration',
   'lambda',
   'cloudfront',
   'opensearch',
@@ -229,6 +230,8 @@ const accessOptions = {
 
 /** Options whose value can change without a confirmation. */
 const tuningOptions = {
+  /** The path of a configuration document. Each deployment applies what has changed in it. */
+  configuration: z.string().min(1).optional(),
   logLevel: z.enum(['debug', 'info', 'warn', 'error']).default('info'),
   /** Publishes application metrics and a dashboard, which CloudWatch charges for. */
   metrics: json(z.boolean()).default(true),

@@ -23,6 +23,7 @@ import { OperatorAlarms, type OperatorAlarmsProps, OperatorTopic } from './monit
 import { digestRecord, recordKey, recordOutput } from './option-record.ts';
 import { assetPaths } from './paths.ts';
 import { type MendgateProps, resolveProps } from './props.ts';
+import { Provisioning } from './provisioning.ts';
 import { DeploymentKey, KeyLock, LinkSigningKey, RedactionKey } from './storage/keys.ts';
 import { TableMigration } from './storage/migration.ts';
 import { createStorage, getStorageOutputs, type Storage } from './storage/storage.ts';
@@ -107,8 +108,8 @@ export class Mendgate extends Construct {
         : new EmailSender(this, 'Email', { from, identity, operator, removalPolicy });
     this.addMonitoring(context, storage, { functions, stateMachines, gateway, topic: operator.topic });
     new KeyLock(this, 'KeyLock', { key, isOwn: props.key === undefined });
-    // LocalStack's open source edition has no custom resources, so `npm run emulator` invokes the function.
-    if (!localStack) new TableMigration(this, 'Migration', { migrator: functions.get('migrator') });
+    // LocalStack's open source edition has no custom resources, so `npm run emulator` invokes their functions.
+    const deploymentOutputs = localStack ? {} : this.addCustomResources(context, functions);
 
     this.url = siteOutputs.Url;
     this.apiUrl = siteOutputs.ApiUrl;
@@ -129,6 +130,7 @@ export class Mendgate extends Construct {
       RemediationArn: getStartArn(stack, 'remediation', context),
       ...(props.key === undefined && { KeyArn: key.keyArn }),
       ...email?.outputs,
+      ...deploymentOutputs,
       SecretsPrefix: stack.stackName,
       OperatorTopicArn: operator.topic.topicArn,
       SelfTestSource: getSelfTestSource(stack.stackName),
@@ -167,6 +169,15 @@ export class Mendgate extends Construct {
       investigation: new Workflow(this, 'Investigation', { name: 'investigation', ...props }).stateMachine,
       remediation: new Workflow(this, 'Remediation', { name: 'remediation', ...props }).stateMachine,
     };
+  }
+
+  /** Migrates the table, and then applies the configuration document, which needs the new format. Returns their outputs. */
+  private addCustomResources({ configuration: file }: DeployContext, functions: Functions): Record<string, string> {
+    const migration = new TableMigration(this, 'Migration', { migrator: functions.get('migrator') });
+    if (file === undefined) return {};
+    const provisioning = new Provisioning(this, 'Provisioning', { provisioner: functions.get('provisioner'), file });
+    provisioning.node.addDependency(migration);
+    return { ConfigurationResult: provisioning.result };
   }
 
   private addMonitoring(

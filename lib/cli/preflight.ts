@@ -25,7 +25,9 @@ import { systemClock } from '../../src/adapters/shared/system-clock.ts';
 import { fromAttributes } from '../../src/adapters/store/dynamodb/item.ts';
 import { createDynamoStore } from '../../src/adapters/store/dynamodb/store.ts';
 import { getTableFormat } from '../../src/adapters/store/dynamodb/table-format.ts';
+import { listSecretReferences } from '../../src/contracts/configuration/document.ts';
 import { clusterIdentities, type EksCluster, getIdentityName } from '../../src/contracts/deployment/clusters.ts';
+import { configurationSecretPrefix } from '../../src/contracts/deployment/environment.ts';
 import { sweepLimits } from '../../src/core/incidents/rediagnosis/schedule.ts';
 import { listMigratedTypes, migrateItem } from '../../src/core/migrations/migrate.ts';
 import type { Item } from '../../src/core/platform/ports/storage.ts';
@@ -33,6 +35,8 @@ import { listStoredProblems } from '../../src/core/platform/store/damage.ts';
 import { listEvidenceSecrets } from '../../src/runtime/aws/deployed-clusters.ts';
 import { openOriginal } from '../../src/runtime/aws/migration/journal.ts';
 import { checkLlm, listRemarks } from '../../src/runtime/local/llm-check.ts';
+import { checkDeployedEntries } from '../../src/runtime/local/provisioning.ts';
+import { readConfiguration } from '../configuration.ts';
 import { type CheckId, type DeployContext, getEmulatorHint, InvalidContextError } from '../context.ts';
 import { getJobConsumers } from '../events/job-consumers.ts';
 import { getModelIds } from '../model-ids.ts';
@@ -120,11 +124,12 @@ async function runCheck(run: Check[1]): Promise<Pick<CheckResult, 'status' | 'de
 
 function* listChecks(target: Target & Synthesized, formatOption: FormatOption): Generator<Check> {
   const { context } = target;
-  const { vpc, domain, issuer, emailFrom } = context;
+  const { vpc, domain, issuer, emailFrom, configuration } = context;
   yield ['bootstrap', () => checkBootstrap(target)];
   yield ['stack', () => checkStack(target)];
   yield ['removals', () => checkChanges(target, formatOption)];
   yield ['data', () => checkStoredData(target)];
+  if (configuration) yield ['configuration', () => checkConfiguration(configuration, context.tenant)];
   yield ['lambda', () => checkConcurrency(target)];
   yield ['cloudfront', () => checkCloudFront(target)];
   if (context.openSearch === undefined) yield ['opensearch', () => checkOpenSearch(target)];
@@ -332,8 +337,17 @@ async function checkCluster({ aws, context }: Target, config: EksCluster): Promi
   return undefined;
 }
 
+/** Synthesis has checked the document's keys and values. This also compiles its runbooks, manifests and policy. */
+async function checkConfiguration(path: string, tenant: string): Promise<undefined> {
+  const { document, defaults, reject } = readConfiguration(path);
+  const problems = await checkDeployedEntries(document, { mode: 'aws', tenant, defaults, secrets: new Map() });
+  if (problems.length > 0) throw reject(problems);
+}
+
 /** Lists the secrets that the operator must create. */
-function* listSecrets({ clusters, llm, embeddings }: DeployContext): Generator<string> {
+function* listSecrets({ clusters, llm, embeddings, configuration }: DeployContext): Generator<string> {
+  const references = configuration === undefined ? [] : listSecretReferences(readConfiguration(configuration).document);
+  yield* new Set(references.map(({ variable }) => configurationSecretPrefix + variable));
   if (llm === 'openai' || llm === 'anthropic') yield modelSecretNames.llm;
   if (embeddings === 'openai') yield modelSecretNames.embedding;
   for (const cluster of clusters) {

@@ -29,6 +29,7 @@ const partitions = {
   dataFormat: () => dataFormatKey,
   tenants: keys.tenants,
   projects: keys.projects,
+  provisioned: keys.provisioned,
   reports: keys.report,
   settings: (tenant, id) => keys.setting(tenant, id, 1),
   /** A note decides whether a plan needs approval. */

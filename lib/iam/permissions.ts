@@ -8,6 +8,7 @@ import {
 import { webhookSecretPrefix } from '../../src/contracts/alerts/webhook.ts';
 import { routes } from '../../src/contracts/api/routes/registry.ts';
 import { type ClusterIdentity, redactionSecretName } from '../../src/contracts/deployment/clusters.ts';
+import { configurationSecretPrefix } from '../../src/contracts/deployment/environment.ts';
 import { readTokenSecretPrefix, repositorySecretPrefix } from '../../src/contracts/gitops/repository.ts';
 import { linkSecretName } from '../../src/core/approvals/link.ts';
 import { alarmStatusReads } from '../../src/shared/aws/permissions.ts';
@@ -78,6 +79,9 @@ const triggerPermissions: Readonly<Partial<Record<FunctionId, readonly FunctionP
     { actions: ['lambda:InvokeFunction'], resource: 'ChangeRecorder' },
     { actions: ['sqs:SendMessage'], resource: 'UndeliveredEvents' },
   ],
+  provisioner: [
+    { actions: ['secretsmanager:GetSecretValue'], resource: 'Secrets', scope: { under: configurationSecretPrefix } },
+  ],
   migrator: [
     { actions: [...storePermissions.actions, 'dynamodb:Scan'], resource: 'IncidentsTable' },
     { actions: ['states:StopExecution'], resource: 'InvestigationMachine', scope: { executions: true } },
@@ -123,13 +127,7 @@ function restrict(id: FunctionId, permission: FunctionPermission): FunctionPermi
     case 'Secrets':
       if (actions.length === 0) return [];
       if (secrets === undefined) throw missing('secrets');
-      return [
-        {
-          ...permission,
-          actions,
-          scope: secretScopes[secrets],
-        },
-      ];
+      return [secrets].flat().map((name) => ({ ...permission, actions, scope: secretScopes[name] }));
     case 'EncryptionKey':
       if (taskTokens === undefined) throw missing('taskTokens');
       return [{ ...permission, actions: [taskTokens === 'encrypt' ? 'kms:Encrypt' : 'kms:Decrypt'] }];

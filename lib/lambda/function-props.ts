@@ -36,6 +36,7 @@ export function buildFunctionProps(scope: Construct, dependencies: Dependencies)
   const props: FunctionsProps = {
     code: files.code,
     layers: [...layers, ...files.layers],
+    provisionerLayers: files.provisionerLayers,
     memory: context.memory,
     rendererLayers: renderer.layers,
     reservedConcurrency: context.reservedConcurrency,

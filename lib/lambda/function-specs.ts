@@ -1,7 +1,15 @@
 import { routes as allRoutes, type RouteGroup, routeWiring } from '../../src/contracts/api/routes/registry.ts';
 import type { ClusterIdentity } from '../../src/contracts/deployment/clusters.ts';
-import { bulkheadPorts, type PortName, type StepId, stepWiring } from '../../src/contracts/deployment/wiring.ts';
+import {
+  bulkheadPorts,
+  type PortName,
+  provisioningPorts,
+  type StepId,
+  stepWiring,
+} from '../../src/contracts/deployment/wiring.ts';
 import type { Partition } from '../iam/partitions.ts';
+
+type SecretScope = 'webhooks' | 'repositories' | 'read-tokens' | 'link-key';
 
 /** A Lambda function: the handlers it runs, and the limits on the permissions that their ports imply. */
 export interface FunctionSpec {
@@ -23,7 +31,7 @@ export interface FunctionSpec {
   /** Limits the `aws` port to the status of alarms, which the function reads with its own role. */
   readonly aws?: 'alarms';
   /** The secrets that its ports may access. Cluster credentials follow from `clusterIdentity` instead. */
-  readonly secrets?: 'webhooks' | 'repositories' | 'read-tokens' | 'link-key';
+  readonly secrets?: SecretScope | readonly SecretScope[];
   /**
    * How the `connectors` port sends requests: with the credentials, or through `connection-tester`. Without it, the port
    * can only describe connections.
@@ -402,6 +410,30 @@ const specs = {
     timeoutSeconds: 900,
     writes: [],
     unusedActions: ['states:StartExecution', 'states:SendTaskSuccess'],
+  },
+  // Only CloudFormation and operators invoke it. It applies the document in its own layer, and takes none from its caller.
+  provisioner: {
+    ports: provisioningPorts,
+    timeoutSeconds: 900,
+    writes: [
+      ...userPartitions,
+      'dataFormat',
+      'provisioned',
+      'settings',
+      'projects',
+      'webhooks',
+      'channels',
+      'channelHealth',
+      'namedConnections',
+      'repositories',
+      'runbooks',
+      'activeRunbooks',
+      'manifests',
+      'schedules',
+      'silences',
+      'notes',
+    ],
+    secrets: ['webhooks', 'repositories'],
   },
 } satisfies Record<string, FunctionSpec>;
 

@@ -46,6 +46,8 @@ export interface FunctionsProps {
   environment: Omit<Environment, 'SITE_URL'>;
   arns: ResourceArns;
   layers: LayerVersion[];
+  /** They have the configuration document, which only the `provisioner` function gets. */
+  provisionerLayers: ILayerVersion[];
   /** They have the programs that the `renderer` function runs. */
   rendererLayers: ILayerVersion[];
   /** Default: Arm, but x86-64 for `renderer`, because its programs are built for that. */
@@ -74,6 +76,7 @@ const portSpecificVariables = new Set(Object.values(environmentByPort).flat());
 function needsVariable(id: FunctionId, name: string): boolean {
   // The renderer makes no requests, and lacks the layer with the certificates.
   if (name === 'NODE_EXTRA_CA_CERTS') return id !== 'renderer';
+  if (name === 'CONFIGURATION_FILE') return id === 'provisioner';
   return (
     !portSpecificVariables.has(name as EnvironmentName) ||
     getFunctionPorts(id).some((port) => environmentByPort[port]?.includes(name as EnvironmentName))
@@ -86,6 +89,11 @@ const getMemorySize = (id: FunctionId): number =>
   getFunctionPorts(id).includes('clusters')
     ? 1024
     : 512;
+
+function selectLayers(id: FunctionId, { layers, rendererLayers, provisionerLayers }: FunctionsProps): ILayerVersion[] {
+  if (id === 'renderer') return rendererLayers;
+  return id === 'provisioner' ? [...layers, ...provisionerLayers] : layers;
+}
 
 /** The Lambda functions of `functionSpecs`, each with its own least-privilege role and log group. */
 export class Functions extends Construct {
@@ -185,7 +193,7 @@ export class Functions extends Construct {
       ...(reserved !== undefined && { reservedConcurrentExecutions: reserved }),
       // Their jobs queue further jobs. By default, Lambda stops such a chain after 16 invocations.
       ...(['knowledge-worker', 'channel-worker'].includes(name) && { recursiveLoop: RecursiveLoop.ALLOW }),
-      layers: name === 'renderer' ? props.rendererLayers : props.layers,
+      layers: selectLayers(name, props),
       role,
       logGroup,
     });

@@ -26,22 +26,20 @@ cluster:
 # More clusters, as in docs/guides/connect-clusters.md. Mount their kubeconfigs with extraVolumes.
 extraClusters: []
 
-# Users by ID, such as {ada: {role: owner, email: ada@example.com}}. See docs/guides/self-host.md for these three values.
-users: {}
-# Webhooks by ID, such as {alerts: {source: alertmanager, secretEnv: ALERTMANAGER_TOKEN}}.
-webhooks: {}
-# Channels by name, such as {ops: {type: slack, conversation: C0123456789, botTokenEnv: SLACK_BOT_TOKEN, appTokenEnv: SLACK_APP_TOKEN}}.
-channels: {}
+# The configuration document: users, webhooks, channels, settings and all else that an owner configures, such as
+# {users: {ada: {role: owner, email: ada@example.com}}}. To keep it in a file, pass --set-file configuration=FILE.
+# See docs/reference/provisioning.md.
+configuration:
 
-# The configuration file, which has the options for email and the model. See docs/guides/self-host.md.
+# The server's options, such as those for email and the model. See docs/guides/self-host.md.
 config:
   logFormat: json
   shutdownTimeout: 20
   # The server downloads a 23 MB search model from Hugging Face. Without internet access, add `embeddings: "off"`.
-# Complete documents that replace those in layers/default-config, by name. Start from a copy of the default.
-# Changing a document here replaces any version that an owner has saved. A version that is saved later applies until then.
+# The defaults of every tenant: complete documents that replace those in layers/default-config, by name. With one tenant,
+# use configuration.settings instead.
 settings: {}
-# A Secret whose keys become environment variables, such as LLM_API_KEY and those that webhooks and channels name.
+# A Secret whose keys become environment variables, such as LLM_API_KEY and those that configuration names.
 # It must exist before the chart is installed.
 existingSecret: ""
 

@@ -16,7 +16,6 @@ import { locateDocs } from '../../runtime/local/docs.ts';
 import { type NetworkOptions, parseNetwork } from '../../runtime/local/http/listener.ts';
 import type { SearchModelOptions } from '../../runtime/local/knowledge.ts';
 import type { HostAccess } from '../../runtime/local/probes/ports.ts';
-import { readProvisioningFile } from '../../runtime/local/provisioning/file.ts';
 import {
   checkServerOptions,
   type ServerHandle,
@@ -120,7 +119,7 @@ export const startCommand = defineCommand({
     new Option('--embedding-model <name>', 'Embedding model; a local one is a Hugging Face name or a folder'),
     new Option('--embedding-url <url>', 'OpenAI-compatible base URL (key: MENDGATE_EMBEDDING_API_KEY)'),
     new Option('--rerank-model <name>', 'Local cross-encoder that reranks search results, by name or folder'),
-    new Option('--provision <file>', 'YAML file that declares users, webhooks and channels'),
+    new Option('--provision <file>', 'Configuration document to apply, as "config export" writes it'),
     new Option('--default-config <dir>', 'Directory that overrides the default configuration'),
     new Option(
       '--smtp <url>',
@@ -258,7 +257,7 @@ function toServerOptions(options: StartOptions, session: Session): ServerOptions
     demoReset: options.demoReset ?? false,
     clusters,
     ...(options.defaultConfig !== undefined && { defaultConfig: options.defaultConfig }),
-    ...(options.provision !== undefined && { provisioning: readProvisioningFile(options.provision, process.env) }),
+    ...(options.provision !== undefined && { provisioning: { file: options.provision, env: process.env } }),
     ...(options.smtp !== undefined && { smtp: options.smtp }),
     ...(options.emailFrom !== undefined && { emailFrom: options.emailFrom }),
     ...(process.env.MENDGATE_SMTP_PASSWORD !== undefined && { smtpPassword: process.env.MENDGATE_SMTP_PASSWORD }),

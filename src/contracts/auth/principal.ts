@@ -24,5 +24,8 @@ export type CallerCredential = z.infer<typeof CallerCredential>;
 /** An authenticated caller. For a service token, the user is the one who created it. */
 export type Principal = User & { credential?: CallerCredential };
 
+/** The caller while a deployment applies its configuration document. No user can have this ID. */
+export const deploymentUserId = '(deployment)';
+
 /** Lists the users who could have sent a request: the caller, and whoever issued the caller's credential. */
 export const listCredentialHolders = ({ id, credential }: Principal): string[] => [id, ...(credential?.issuedBy ?? [])];

@@ -20,6 +20,8 @@ export const Environment = z.object({
   SECRETS_PREFIX: z.string().min(1),
   /** The path of a JSON array of `DeployedCluster`, which can exceed Lambda's limit of 4 KB for all variables. */
   CLUSTERS_FILE: z.string().min(1),
+  /** The path of the configuration document, if the stack has one. Only `provisioner` has it. */
+  CONFIGURATION_FILE: z.string().min(1).optional(),
   /** A JSON object with the EKS names that the file lacks, by cluster ID. They were unknown during synthesis. */
   CLUSTER_NAMES: z.string().min(1).optional(),
   /** Node.js reads it itself. Unset if the deployment has no private certificate authority. */
@@ -95,6 +97,9 @@ export const Environment = z.object({
 });
 export type Environment = z.infer<typeof Environment>;
 export type EnvironmentName = keyof Environment;
+
+/** A secret that the configuration document names is `<SECRETS_PREFIX>/configuration/<NAME>`. */
+export const configurationSecretPrefix = 'configuration/';
 
 /** Variables that are set only for functions that use a given port. All other variables are set for every function. */
 export const environmentByPort: Readonly<Partial<Record<PortName, readonly EnvironmentName[]>>> = {

@@ -92,6 +92,20 @@ export const verifierPorts = [
   'connectors',
 ] as const;
 
+/** The ports with which a deployment applies its configuration document. They are those of the routes that it calls. */
+export const provisioningPorts = [
+  'clock',
+  'ids',
+  'store',
+  'settings',
+  'site',
+  'inventory',
+  'secretWriter',
+  'credentialWriter',
+  'evidenceSetup',
+  'git',
+] as const;
+
 /** The sweeper also delivers outbox rows. */
 const outboxPorts = [
   'clock',

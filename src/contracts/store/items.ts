@@ -422,11 +422,20 @@ export type RestoreRecord = z.infer<typeof RestoreRecord>;
 
 const Digests = z.record(z.string(), z.string());
 
-/** The SHA-256 of each entry of a local server's provisioning file, as it was last applied, by name. */
-export const Provisioned = z.strictObject({
+/** What an earlier release stored: the SHA-256 of each entry of its provisioning file, by name. */
+export const EarlierProvisioned = z.strictObject({
   users: Digests,
   webhooks: Digests,
   webhookSecrets: Digests,
   channels: Digests,
+});
+export type EarlierProvisioned = z.infer<typeof EarlierProvisioned>;
+
+/** What a deployment has applied of its configuration document. Entries are named `SECTION/NAME`. */
+export const Provisioned = z.strictObject({
+  /** The digest of each entry, and the version of each of its secrets by key. */
+  entries: z.record(z.string(), z.strictObject({ entry: z.string(), secrets: Digests })),
+  /** The users and webhooks that the deployment has removed. Unlike those that an owner removed, it may add them again. */
+  removed: z.array(z.string()),
 });
 export type Provisioned = z.infer<typeof Provisioned>;

@@ -1,5 +1,5 @@
 import { type SignInLink, UserId, type UserView } from '../../contracts/api/users.ts';
-import { listCredentialHolders } from '../../contracts/auth/principal.ts';
+import { deploymentUserId, listCredentialHolders, type Principal } from '../../contracts/auth/principal.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { hasOwnBands } from '../../contracts/remediation/policy.ts';
 import { canApprove } from '../approvals/approvers.ts';
@@ -62,10 +62,10 @@ export const userHandlers = defineHandlers('users', {
     const caller = request.user;
     const input = request.body;
     await assertProjects(ports.store, caller, input.projects);
-    const user = await addUser(ports, { tenant: caller.tenant, by: { kind: 'user', id: caller.id }, caller, input });
+    const user = await addUser(ports, { ...toGrantor(caller), by: { kind: 'user', id: caller.id }, input });
     // A vote through this link would count as the caller's, so users who can sign in by themselves do not get one.
     const hasSelfService = user.email !== undefined && hasSelfSignIn(ports.site);
-    const usesSignInLinks = user.signIn === 'link' && !hasSelfService;
+    const usesSignInLinks = user.signIn === 'link' && !hasSelfService && caller.id !== deploymentUserId;
     return {
       status: 201,
       body: {
@@ -82,8 +82,7 @@ export const userHandlers = defineHandlers('users', {
     const id = getUserIdParam(request);
     await assertProjects(ports.store, caller, edit.projects ?? []);
     const user = await updateUser(ports, {
-      tenant: caller.tenant,
-      caller,
+      ...toGrantor(caller),
       id,
       edit,
       precondition: request.precondition,
@@ -95,6 +94,9 @@ export const userHandlers = defineHandlers('users', {
     body: await createSignInLink(ports, request, getUserIdParam(request)),
   }),
 });
+
+/** A user who gives another access may hold their credentials. A deployment holds none, so it is not recorded as the caller. */
+const toGrantor = (caller: Principal) => ({ tenant: caller.tenant, ...(caller.id !== deploymentUserId && { caller }) });
 
 /** It never fails, because the user is already stored. */
 async function warnOfQuorum({ store, site, settings }: RoutePorts<'users'>, { tenant, id }: UserView) {

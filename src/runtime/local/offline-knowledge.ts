@@ -10,7 +10,7 @@ import { systemClock as clock } from '../../adapters/shared/system-clock.ts';
 import { openDatabase } from '../../adapters/store/sqlite/database.ts';
 import { createSqliteKnowledgeIndex } from '../../adapters/store/sqlite/knowledge-index.ts';
 import { createSqliteStore } from '../../adapters/store/sqlite/store.ts';
-import type { RouteIdInGroup } from '../../contracts/api/routes/registry.ts';
+import type { Principal } from '../../contracts/auth/principal.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import type { Store } from '../../core/platform/ports/storage.ts';
 import { keys } from '../../core/platform/store/keys.ts';
@@ -19,8 +19,8 @@ import { readRetentionTime } from '../../core/platform/store/retention-time.ts';
 import { schemas } from '../../core/platform/store/schemas.ts';
 import { createSettingsReader } from '../../core/platform/store/settings.ts';
 import type { RoutePorts } from '../../core/routes/handler.ts';
+import { createInProcessClient } from '../../core/routes/in-process.ts';
 import { knowledgeHandlers } from '../../core/routes/knowledge.ts';
-import { createClient } from '../../shared/api/client.ts';
 import { openParser } from '../parser/open.ts';
 import { defaultTenant, ownerUserId } from './bootstrap.ts';
 import { createIdGenerator } from './id-generator.ts';
@@ -37,18 +37,9 @@ interface OfflineOptions {
 }
 
 /** Creates a client that calls the route handlers in this process, as the owner. */
-export function createInProcessClient(ports: RoutePorts<'knowledge'>, wait: KnowledgeClient['wait']): KnowledgeClient {
-  const client = createClient(async ({ route, params, query, init }) => {
-    const { body } = await knowledgeHandlers.handle[route.id as RouteIdInGroup<'knowledge'>](ports, {
-      params,
-      query,
-      headers: init.headers,
-      body: new Uint8Array(await new Response(init.body).arrayBuffer()),
-      user: { id: ownerUserId, tenant: defaultTenant, name: ownerUserId, roles: ['owner'] },
-    });
-    return { body, etag: undefined };
-  });
-  return { ...client, wait };
+export function createOwnerClient(ports: RoutePorts<'knowledge'>, wait: KnowledgeClient['wait']): KnowledgeClient {
+  const owner: Principal = { id: ownerUserId, tenant: defaultTenant, name: ownerUserId, roles: ['owner'] };
+  return { ...createInProcessClient([knowledgeHandlers], ports, owner), wait };
 }
 
 /**
@@ -98,7 +89,7 @@ export async function withOfflineKnowledge<T>(
         if (work === 'ingestion') print(`Retrying: ${toMendgateError(error).message}`);
       });
     };
-    return await use(createInProcessClient(ports, wait));
+    return await use(createOwnerClient(ports, wait));
   } finally {
     for (const resource of resources) resource.close();
   }

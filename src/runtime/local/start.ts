@@ -66,8 +66,7 @@ import { createLocalLlm } from './llm.ts';
 import { migrateDirectory } from './migration.ts';
 import { findPackageRoot } from './package-root.ts';
 import type { HostAccess } from './probes/ports.ts';
-import { applyProvisioning } from './provisioning/apply.ts';
-import type { Provisioning } from './provisioning/file.ts';
+import { applyDeployedConfiguration, type ProvisioningOptions, readDeployedConfiguration } from './provisioning.ts';
 import { type Scheduler, startScheduler } from './scheduler.ts';
 import { createSignInMailer, createSingleSignOn, type OidcOptions } from './sign-in.ts';
 import { formatEvent, loadEventDetails } from './terminal-output.ts';
@@ -94,8 +93,7 @@ export interface StartOptions extends EmailOptions {
   /** Runs only these remediations. Other work is left to a server that has the clusters and models for it. */
   onlyRemediations?: ReadonlySet<string>;
   defaultConfig?: string;
-  /** The users, webhooks and channels that the deployment declares. */
-  provisioning?: Provisioning;
+  provisioning?: ProvisioningOptions;
   /** The source of the `LLM_*` variables. No LLM is used if omitted. */
   llmEnv?: NodeJS.ProcessEnv;
   /** Public URL, if the server is behind a proxy. */
@@ -140,8 +138,13 @@ async function resolveOptions(options: StartOptions) {
   const hasRealTargets = (options.clusters ?? []).length > 0 || options.aws?.awsRegion !== undefined;
   if (options.demo && !hasRealTargets && options.defaultConfig === undefined)
     defaults.config.recovery = { ...defaults.config.recovery, stabilityWindowSeconds: demoStabilitySeconds };
+  const { defaultConfig, provisioning } = options;
+  const hasFile = (name: SettingName) => name !== 'prompts' && !defaults.defaulted.includes(name);
+  const deployed = defaultConfig === undefined ? [] : SettingName.options.filter(hasFile);
   return {
     ...defaults,
+    deployed,
+    configuration: provisioning && (await readDeployedConfiguration(provisioning, defaults.config, deployed)),
     aws: readAwsAccess(options.aws ?? {}),
     createMailer: createMailerFactory(options),
     sso: await createSingleSignOn(options.oidc),
@@ -168,8 +171,8 @@ export async function checkServerOptions(options: StartOptions): Promise<Pick<Se
 export async function startServer(options: StartOptions): Promise<ServerHandle> {
   disableWebAssemblyOptimization();
   limitHeapGrowth();
-  const { config, defaulted, aws, createMailer, sso, url, network, metricsToken, searchModels } =
-    await resolveOptions(options);
+  const { config, defaulted, deployed, configuration, ...resolved } = await resolveOptions(options);
+  const { aws, createMailer, sso, url, network, metricsToken, searchModels } = resolved;
   const directory = openDataDirectory(options.data);
   const cleanups: (() => void | Promise<void>)[] = [() => directory.close()];
   try {
@@ -274,15 +277,11 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
     await recordApproverGroups(startPorts.store, defaultTenant, sso);
     const { onlyRemediations } = options;
     // A command that runs one plan is not a deployment.
-    const isDeployment = options.defaultConfig !== undefined && !onlyRemediations;
-    const deployed = SettingName.options.filter((name) => name !== 'prompts' && !defaulted.includes(name));
-    const overridden = isDeployment ? await applyDeployedSettings(startPorts, config, deployed) : [];
+    const overridden = onlyRemediations ? [] : await applyDeployedSettings(startPorts, config, deployed);
     const webhooks = getDefaultWebhooks(connectedClusters[0]?.id);
     for (const webhook of onlyRemediations ? [] : webhooks) await setUpWebhook(startPorts, webhook);
-    if (options.provisioning && !onlyRemediations)
-      await applyProvisioning(startPorts, options.provisioning, onError).catch((error) =>
-        onError('provisioning', error),
-      );
+    if (configuration && !onlyRemediations)
+      await applyDeployedConfiguration(startPorts, configuration, { print: options.print, onError });
     for (const name of [linkSecretName, redactionSecretName])
       if ((await secrets.read(name)).length === 0) await secrets.put(name, generateSecret());
     const hasLeftDemo = existsSync(demoPath) && !connectedClusters.some(({ id }) => id === 'demo');
@@ -372,7 +371,6 @@ async function openTelemetry(database: Database, clock: Clock, { data, log = () 
   };
 }
 
-/** Loads the first proposal that an audit log entry refers to, if any. */
 /** Runs all cleanups in reverse order, even if some fail. */
 async function closeAll(cleanups: (() => void | Promise<void>)[]): Promise<void> {
   for (const close of cleanups.toReversed()) {

@@ -59,6 +59,7 @@ test.for<[object, string]>([
   [{ cluster: { allow: { 'roles.rbac.authorization.k8s.io': ['shop'] } } }, 'cannot be granted'],
   [{ cluster: { read: ['secrets'] } }, 'cannot be granted'],
   [{ cluster: { allow: { workloads: ['*'] }, namespaces: ['shop'] } }, 'outside cluster.namespaces'],
+  [{ users: { ada: { role: 'owner' } }, configuration: { projects: {} } }, 'Move users into configuration'],
   [{ ingress: { host: 'https://mendgate.example.com' } }, 'host'],
 ])('rejects %j', ([values, message]) => expect(render(values)).rejects.toThrow(message));
 
@@ -81,6 +82,15 @@ async function checkValues(values: object, secret: Record<string, string>) {
 test("the server accepts the guide's values file and Secret", async () => {
   const { stdout, stderr } = await checkValues(parse(guideValues), guideSecret);
   expect(stdout, stderr).toContain('The configuration is valid.');
+});
+
+test.for<[string, object, RegExp]>([
+  ['at the top level', { users: { ada: { role: 'admin' } } }, /users\.ada\.role/],
+  ['in a file', { configuration: '# Our team.\nusers:\n  ada: { role: admin }\n' }, /yaml:3: users\.ada\.role/],
+  ['in a file that is empty', { configuration: '' }, /is empty/],
+  ['twice', { configuration: { settings: { masking: {} } }, settings: { masking: { patterns: [] } } }, /Keep only one/],
+])('the check reads entries that are declared %s', async ([, values, message]) => {
+  expect((await checkValues(values, {})).stderr).toMatch(message);
 });
 
 test.for([

@@ -108,6 +108,7 @@ const changes: { [Name in keyof Required<MendgateProps>]: Change<Name> } = {
   caFile: { to: withCaFile },
   clusters: { to: { clusters: [] } },
   code: { to: { code: createStubCode([...functionIds, 'added']) } },
+  configuration: { to: { configuration: 'deploy/configuration.yaml' } },
   defaultCluster: { to: { defaultCluster: 'prod' } },
   defaultConfig: { to: { defaultConfig: '/config' } },
   domain: { to: { domain: example.domain } },

@@ -2,10 +2,19 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { parse, stringify } from 'yaml';
+import { getDataLayout } from '../../../src/adapters/filesystem/layout.ts';
+import { openDatabase } from '../../../src/adapters/store/sqlite/database.ts';
+import { createSqliteStore } from '../../../src/adapters/store/sqlite/store.ts';
 import { type ApiClient, createApiClient } from '../../../src/cli/client/api-client.ts';
-import { readProvisioningFile } from '../../../src/runtime/local/provisioning/file.ts';
-import { startServer } from '../../../src/runtime/local/start.ts';
+import { hashJson } from '../../../src/core/platform/store/hash.ts';
+import { keys } from '../../../src/core/platform/store/keys.ts';
+import { loadItem } from '../../../src/core/platform/store/read.ts';
+import { schemas, upsertItem } from '../../../src/core/platform/store/schemas.ts';
+import { checkServerOptions, type StartOptions, startServer } from '../../../src/runtime/local/start.ts';
+import { buildSample, sampleSecrets } from '../../support/configuration.ts';
 import { createTempDir } from '../../support/process/run-cli.ts';
+import { manualRunbook } from '../../support/server/runbooks.ts';
 
 const env = { TOKEN: 'the-first-token-of-alertmanager', SHORT: 'hunter2', KEY: 'routing-key' };
 const declared = {
@@ -14,27 +23,18 @@ const declared = {
   channels: { pager: { type: 'pagerduty', tokenEnv: 'KEY' } },
 };
 
-function read(content: object, variables: NodeJS.ProcessEnv = env) {
-  const file = join(createTempDir(), 'provisioning.yaml');
-  writeFileSync(file, JSON.stringify(content));
-  return readProvisioningFile(file, variables);
+function toOptions(data: string, document: object, variables: NodeJS.ProcessEnv = env): StartOptions {
+  const file = join(createTempDir(), 'configuration.yaml');
+  writeFileSync(file, stringify(document));
+  const base = { data, port: 0, demo: false, demoReset: false, search: { embeddings: 'off' }, command: 'mendgate' };
+  return { ...base, provisioning: { file, env: variables }, print: () => undefined, onError: () => undefined };
 }
 
-/** Starts a server on the data directory, runs `use`, and stops the server. */
-async function withServer(data: string, provisioning: ReturnType<typeof read>, use: (api: ApiClient) => Promise<void>) {
+/** Starts a server, runs `use`, stops the server, and returns the errors that it reported. */
+async function withServer(options: StartOptions, use: (api: ApiClient) => Promise<void> = async () => {}) {
   const errors: string[] = [];
-  const server = await startServer({
-    data,
-    provisioning,
-    port: 0,
-    demo: false,
-    demoReset: false,
-    search: { embeddings: 'off' },
-    command: 'mendgate',
-    print: () => undefined,
-    onError: (operation, error) => void errors.push(`${operation}: ${error}`),
-  });
-  await use(createApiClient({ data, server: undefined, token: undefined })).finally(server.stop);
+  const server = await startServer({ ...options, onError: (_, error) => void errors.push(String(error)) });
+  await use(createApiClient({ data: options.data, server: undefined, token: undefined })).finally(server.stop);
   return errors;
 }
 
@@ -46,25 +46,46 @@ async function isAccepted({ address }: ApiClient, token: string): Promise<boolea
 }
 
 const getUser = (api: ApiClient, user: string) => api.call('get-user', { params: { user } });
+const getWorkflow = (api: ApiClient) => api.call('get-setting', { params: { name: 'workflow' } });
 
-test('entries are added, follow their changes, and are removed with their declaration', async () => {
+/** Removes a user, revokes a secret and deletes a channel, as an owner does in the console. */
+async function revokeAccess(api: ApiClient): Promise<void> {
+  const ifMatch = `"${(await getUser(api, 'ada')).version}"`;
+  await api.call('update-user', { params: { user: 'ada' }, body: { roles: [] }, ifMatch });
+  await api.call('rotate-webhook-secret', { params: { webhook: 'alerts' }, query: { revoke: 'true' } });
+  await api.call('delete-channel', { params: { channel: 'pager' } });
+}
+
+async function expectRevoked(api: ApiClient): Promise<void> {
+  expect(await getUser(api, 'ada')).toMatchObject({ signIn: 'removed' });
+  expect(await isAccepted(api, env.TOKEN)).toBe(false);
+  expect((await api.call('list-channels')).items).toEqual([]);
+}
+
+test('entries are added, follow their changes, are removed with their declaration, and can return', async () => {
   const data = createTempDir();
-  const added = await withServer(data, read(declared), async (api) => {
+  const more = { settings: { workflow: { maxAttempts: 7 } }, runbooks: { 'mail-queue': { source: manualRunbook } } };
+  const added = await withServer(toOptions(data, { ...declared, ...more }), async (api) => {
     expect(await getUser(api, 'ada')).toMatchObject({ roles: ['approver'], email: 'ada@example.com' });
     expect(await isAccepted(api, env.TOKEN)).toBe(true);
     expect((await api.call('list-channels')).items).toMatchObject([{ name: 'pager' }]);
+    expect((await getWorkflow(api)).document).toMatchObject({ maxAttempts: 7 });
+    expect((await api.call('list-runbooks')).items).toMatchObject([{ active: { version: 1 } }]);
+    await api.call('add-user', { body: { id: 'bob', name: 'Bob', roles: ['viewer'] } });
   });
 
   const rotated = { ...env, TOKEN: 'the-second-token-of-alertmanager' };
   const users = { 'ada.l': declared.users.ada, owner: { role: 'owner', email: 'other@example.com' } };
-  const changed = await withServer(data, read({ ...declared, users }, rotated), async (api) => {
+  const changed = await withServer(toOptions(data, { ...declared, users }, rotated), async (api) => {
     expect(await getUser(api, 'ada')).toMatchObject({ signIn: 'removed' });
     expect(await getUser(api, 'ada.l')).toMatchObject({ email: 'ada@example.com' });
     expect([await isAccepted(api, env.TOKEN), await isAccepted(api, rotated.TOKEN)]).toEqual([false, true]);
+    expect((await getWorkflow(api)).document).not.toMatchObject({ maxAttempts: 7 });
   });
 
-  const removed = await withServer(data, read({}), async (api) => {
-    expect((await getUser(api, 'owner')).roles).toEqual(['owner']);
+  const removed = await withServer(toOptions(data, { users: { ada: declared.users.ada } }), async (api) => {
+    const roles = await Promise.all(['owner', 'bob', 'ada'].map(async (id) => (await getUser(api, id)).roles));
+    expect(roles).toEqual([['owner'], ['viewer'], ['approver']]);
     expect(await isAccepted(api, rotated.TOKEN)).toBe(false);
     expect((await api.call('list-channels')).items).toEqual([]);
     expect((await api.call('list-credentials')).items).toEqual([]);
@@ -72,46 +93,81 @@ test('entries are added, follow their changes, and are removed with their declar
   expect([...added, ...changed, ...removed]).toEqual([]);
 });
 
-test('a restart brings back neither a removed user nor a revoked secret, even if its webhook moves', async () => {
+test('a restart undoes no change of an owner, and a changed entry restores no access', async () => {
   const data = createTempDir();
-  await withServer(data, read(declared), async (api) => {
-    const ifMatch = `"${(await getUser(api, 'ada')).version}"`;
-    await api.call('update-user', { params: { user: 'ada' }, body: { roles: [] }, ifMatch });
-    await api.call('rotate-webhook-secret', { params: { webhook: 'alerts' }, query: { revoke: 'true' } });
+  const settings = { workflow: { maxAttempts: 7 } };
+  await withServer(toOptions(data, { ...declared, settings }), async (api) => {
+    await revokeAccess(api);
+    const { document, version } = await getWorkflow(api);
+    const body = new Blob([JSON.stringify({ ...document, maxAttempts: 2 })]);
+    await api.call('put-setting', { params: { name: 'workflow' }, body, ifMatch: `"${version}"` });
   });
+  const users = { ada: { ...declared.users.ada, role: 'owner' } };
   const webhooks = { alerts: { ...declared.webhooks.alerts, cluster: 'other' } };
-  await withServer(data, read({ ...declared, webhooks }), async (api) => {
-    expect(await getUser(api, 'ada')).toMatchObject({ signIn: 'removed' });
-    expect(await isAccepted(api, env.TOKEN)).toBe(false);
+  await withServer(toOptions(data, { ...declared, users, webhooks, settings }), async (api) => {
+    await expectRevoked(api);
+    expect((await getWorkflow(api)).document).toMatchObject({ maxAttempts: 2 });
   });
 });
 
-test('an entry that conflicts with the stored data is reported, and the server starts with the rest', async () => {
+test('what an earlier release has provisioned is not applied again, and is removed with its declaration', async () => {
   const data = createTempDir();
-  await withServer(data, read({}), async (api) => {
-    const body = { type: 'password', value: 'secret' } as const;
-    await api.call('put-credential', { params: { credential: 'channel-pager' }, body });
+  const bob = { role: 'viewer' };
+  await withServer(toOptions(data, { ...declared, users: { ...declared.users, bob } }), revokeAccess);
+  const database = openDatabase(getDataLayout(data).database);
+  const [store, key] = [createSqliteStore(database), keys.provisioned('default')];
+  // That release hashed each entry with its defaults, and with the values of its secrets.
+  const url = 'https://events.pagerduty.com/v2/enqueue';
+  const routing = { events: ['escalated'], minSeverity: 'low', projects: [] };
+  const earlier = {
+    users: { ada: hashJson(declared.users.ada), owner: hashJson(declared.users.owner), bob: hashJson(bob) },
+    webhooks: { alerts: hashJson({ source: 'alertmanager', secretEnv: env.TOKEN }) },
+    webhookSecrets: { alerts: hashJson({ source: 'alertmanager', secret: env.TOKEN }) },
+    channels: { pager: hashJson({ type: 'pagerduty', tokenEnv: env.KEY, url, ...routing }) },
+  };
+  await store.write([upsertItem(schemas.provisioned, key, await loadItem(store, schemas.provisioned, key), earlier)]);
+  database.close();
+  await withServer(toOptions(data, declared), async (api) => {
+    await expectRevoked(api);
+    expect(await getUser(api, 'bob')).toMatchObject({ signIn: 'removed' });
   });
-  const errors = await withServer(data, read(declared), async (api) => {
+});
+
+test('an entry that conflicts with the stored data is reported, and is applied once the conflict has ended', async () => {
+  const data = createTempDir();
+  const params = { credential: 'channel-pager' };
+  await withServer(toOptions(data, {}), async (api) => {
+    await api.call('put-credential', { params, body: { type: 'password', value: 'secret' } });
+  });
+  const errors = await withServer(toOptions(data, declared), async (api) => {
     expect(await isAccepted(api, env.TOKEN)).toBe(true);
+    await api.call('delete-credential', { params });
   });
-  expect(errors).toEqual([expect.stringContaining('provisioning of channels.pager')]);
+  expect(errors[0]).toMatch(/configuration\.yaml:\d+: channels\.pager/);
+  await withServer(toOptions(data, declared), async (api) => {
+    expect((await api.call('list-channels')).items).toMatchObject([{ name: 'pager' }]);
+  });
+});
+
+test('a document with every section passes the check that needs no server', async () => {
+  const sample = buildSample({ cluster: 'prod', gitUrl: 'https://github.com/example/ledger', now: Date.now() });
+  await expect(checkServerOptions(toOptions(createTempDir(), parse(sample), sampleSecrets))).resolves.toBeDefined();
 });
 
 test.for<[object, RegExp]>([
-  [{ users: { ada: { role: 'admin' } } }, /users\.ada\.role: .*approver/],
-  [{ users: { ada: { role: 'owner', mail: 'a@example.com' } } }, /users\.ada: unknown key mail\. Use role, email/],
-  [{ users: { Ada: { role: 'owner' } } }, /users\.Ada: must be at most 64 lowercase/],
+  [{ users: { ada: { role: 'admin' } } }, /yaml:3: users\.ada\.role: .*approver/],
   [{ users: { owner: { role: 'viewer' } } }, /users\.owner\.role: must be owner/],
-  [{ webhooks: { grafana: declared.webhooks.alerts } }, /webhooks\.grafana: is the name of a built-in webhook/],
+  [{ webhooks: { alertmanager: declared.webhooks.alerts } }, /webhooks\.alertmanager: is the name of a built-in/],
   [{ webhooks: { a: { source: 'grafana', secretEnv: 'UNSET' } } }, /webhooks\.a\.secretEnv: UNSET is not set\. Add it/],
-  [{ webhooks: { a: { source: 'grafana', secretEnv: 'SHORT' } } }, /secretEnv: the value of SHORT must be 16 to/],
-  [{ channels: { a: { type: 'teams', tokenEnv: 'hunter2' } } }, /channels\.a\.tokenEnv: must be the name of an env/],
   [
-    { channels: { a: { type: 'slack', conversation: '#ops' } } },
-    /channels\.a\.conversation: must be a Slack channel ID/,
+    { webhooks: { a: { source: 'grafana', secretEnv: 'SHORT' } } },
+    /yaml:4: webhooks\.a\.secretEnv: the value of SHORT/,
   ],
-])('%j is refused with its key and the remedy, and without a secret', ([content, message]) => {
-  expect(() => read(content)).toThrow(message);
-  expect(() => read(content)).not.toThrow(/hunter2/);
+  [{ settings: { workflow: { maxAttempts: 0 } } }, /yaml:3: settings\.workflow\.maxAttempts/],
+  [{ settings: { masking: { patterns: ['('] } } }, /settings\.masking/],
+  [{ runbooks: { a: { source: 'name: a' } } }, /runbooks\.a\.source/],
+])('%j stops the server with its line and key, and without a secret', async ([document, message]) => {
+  const check = checkServerOptions(toOptions(createTempDir(), document));
+  await expect(check).rejects.toThrow(message);
+  await expect(check).rejects.not.toThrow(/hunter2/);
 });

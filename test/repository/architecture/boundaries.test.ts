@@ -46,6 +46,7 @@ const coreFeatures = [
   'setup',
   'migrations',
   'configuration',
+  'provisioning',
 ].map((name) => `src/core/${name}/`);
 
 /** The layers below the core, which also run in the browser. Each may import only those before it. */
@@ -105,7 +106,9 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
     'src/adapters/aws/permissions.ts',
     'src/adapters/evidence/permissions.ts',
     'src/adapters/evidence/registry.ts',
+    'src/adapters/filesystem/default-config.ts',
     'src/adapters/opensearch/mapping.ts',
+    'src/adapters/shared/limited-file.ts',
     'src/runtime/aws/deployed-clusters.ts',
     'src/runtime/local/docs.ts',
     'src/core/platform/store/keys.ts',

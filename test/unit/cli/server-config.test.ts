@@ -78,7 +78,8 @@ test('reports loaded and default documents, and names an invalid or misspelled o
 
 test('the example file is valid with every key enabled', async () => {
   const yaml = readFileSync(repoPath('deploy/mendgate.yaml'), 'utf8').replaceAll(/^# (?=\w+:)/gm, '');
-  expect(await check(yaml)).toMatchObject({ code: 0, stderr: '' });
+  const result = await check(yaml.replace('configuration.yaml', repoPath('deploy/configuration.yaml')));
+  expect(result).toMatchObject({ code: 0, stderr: '' });
 });
 
 test.each([

@@ -2,13 +2,13 @@
 {{- define "mendgate.configFiles" }}
 {{- range list "host" "port" "clusters" "cluster" "inCluster" "evidence" "prometheus" "provision" }}
   {{- if hasKey $.Values.config . }}
-    {{- fail (printf "config.%s is set by the chart. Remove it, and see cluster, ingress, users, webhooks and channels in values.yaml." .) }}
+    {{- fail (printf "config.%s is set by the chart. Remove it, and see cluster, ingress and configuration in values.yaml." .) }}
   {{- end }}
 {{- end }}
 {{- with .Values.cluster.prometheus }}
   {{- fail (printf "Replace cluster.prometheus with cluster.evidence: [{type: prometheus, url: %q}]" .) }}
 {{- end }}
-{{- $config := merge (deepCopy .Values.config) (dict "host" "0.0.0.0" "clusters" "clusters.yaml" "provision" "provisioning.yaml" "defaultConfig" "../settings") }}
+{{- $config := merge (deepCopy .Values.config) (dict "host" "0.0.0.0" "clusters" "clusters.yaml" "provision" "configuration.yaml" "defaultConfig" "../settings") }}
 {{- $service := print "mendgate." .Release.Namespace }}
 {{- $names := list "mendgate" $service (print $service ".svc") (print $service ".svc." .Values.cluster.domain) }}
 {{- $_ := set $config "allowedHost" (concat $names ($config.allowedHost | default list)) }}
@@ -39,8 +39,24 @@ clusters.yaml: |
     {{- range .Values.extraClusters }}
     - {{ toJson . }}
     {{- end }}
-provisioning.yaml: |
-  {{- pick .Values "users" "webhooks" "channels" | toYaml | nindent 2 }}
+configuration.yaml: {{ include "mendgate.configuration" . | toJson }}
+{{- end }}
+
+{{/* The text of the configuration document. Earlier versions of the chart had three of its sections at the top level. */}}
+{{- define "mendgate.configuration" }}
+{{- $sections := dict }}
+{{- range $name, $entries := pick .Values "users" "webhooks" "channels" }}
+  {{- if and $entries $.Values.configuration }}
+    {{- fail (printf "Move %s into configuration." $name) }}
+  {{- end }}
+  {{- $_ := set $sections $name $entries }}
+{{- end }}
+{{- /* An empty file is passed on, so that the server refuses it instead of removing what it had declared. */}}
+{{- if typeIs "string" .Values.configuration }}
+  {{- .Values.configuration }}
+{{- else }}
+  {{- .Values.configuration | default $sections | toYaml }}
+{{- end }}
 {{- end }}
 
 {{/* The files of the settings directory, as the data of a ConfigMap. */}}

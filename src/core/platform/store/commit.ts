@@ -1,7 +1,8 @@
+import { deploymentUserId } from '../../../contracts/auth/principal.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { Json } from '../../../contracts/common/json.ts';
 import type { StepId } from '../../../contracts/deployment/wiring.ts';
-import type { AuditEntryDraft, EventName } from '../../../contracts/incidents/audit-log.ts';
+import type { Actor, AuditEntryDraft, EventName } from '../../../contracts/incidents/audit-log.ts';
 import type { Store, Write, WritePriority } from '../ports/storage.ts';
 import { chainEntry } from './audit-chain.ts';
 import { keys } from './keys.ts';
@@ -111,13 +112,19 @@ export async function buildLogWrites(
   const writes: Write[] = [];
   let head = storedHead?.value;
   for (const draft of drafts) {
-    const actor = store.via && draft.actor.kind === 'user' ? { ...draft.actor, via: store.via } : draft.actor;
-    const entry = chainEntry({ tenant, incident }, head, { ...draft, actor });
+    const entry = chainEntry({ tenant, incident }, head, { ...draft, actor: attribute(draft.actor, store) });
     writes.push(createItem(schemas.log, keys.log(tenant, incident, entry.seq), entry));
     head = { tenant, incident, seq: entry.seq, hash: entry.hash, at: entry.at };
   }
   if (head !== undefined) writes.push(upsertItem(schemas.logHead, headKey, storedHead, head));
   return writes;
+}
+
+/** Routes name their caller as a user, also if that is a deployment or someone who holds the user's credential. */
+function attribute(actor: Actor, { via }: Store): Actor {
+  if (actor.kind !== 'user') return actor;
+  if (actor.id === deploymentUserId) return { kind: 'system', id: 'deployment' };
+  return via ? { ...actor, via } : actor;
 }
 
 /** Builds an audit entry whose actor is a workflow step. */

@@ -28,7 +28,7 @@ export const createConsoleUploadHandler =
     } catch (error) {
       // A bucket that is already gone must not block the deletion of the stack.
       if (RequestType === 'Delete' && getAwsErrorName(error) === 'NoSuchBucket') return sendResponse(event, id);
-      await sendResponse(event, id, error instanceof Error ? error.message : String(error));
+      await sendResponse(event, id, { failure: error instanceof Error ? error.message : String(error) });
     }
   };
 

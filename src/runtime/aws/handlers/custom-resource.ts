@@ -14,8 +14,16 @@ export type CustomResourceEvent = z.infer<typeof CustomResourceEvent>;
 /** CloudFormation rejects a response above 4,096 bytes. */
 const maxReasonLength = 1000;
 
-/** Tells CloudFormation that a request has succeeded, or why it has failed. */
-export async function sendResponse(event: CustomResourceEvent, resourceId: string, failure?: string): Promise<void> {
+/**
+ * Tells CloudFormation that a request has succeeded, or why it has failed.
+ *
+ * @param outcome - `result` becomes the resource's attribute `Result`.
+ */
+export async function sendResponse(
+  event: CustomResourceEvent,
+  resourceId: string,
+  { failure, result }: { failure?: string | undefined; result?: string } = {},
+): Promise<void> {
   const { StackId, RequestId, LogicalResourceId, ResponseURL } = event;
   // After a creation that timed out, CloudFormation deletes the resource under an ID of its own, which must not change.
   const deletedId = event.RequestType === 'Delete' ? event.PhysicalResourceId : undefined;
@@ -26,6 +34,7 @@ export async function sendResponse(event: CustomResourceEvent, resourceId: strin
     body: JSON.stringify({
       Status: failure === undefined ? 'SUCCESS' : 'FAILED',
       Reason: failure?.slice(0, maxReasonLength),
+      Data: result === undefined ? undefined : { Result: result.slice(0, maxReasonLength) },
       StackId,
       RequestId,
       LogicalResourceId,

@@ -55,7 +55,7 @@ export function createMigratorHandler(env = process.env): LambdaHandler<Progress
       const isMigrated = (await readTableFormat(incidentsTable(environment)).catch(() => undefined)) === dataFormat;
       // A table that cannot be read must not keep its stack from being deleted.
       if (event.RequestType !== 'Delete' && !isMigrated)
-        return sendResponse(event, resourceId, joinSentences(toSentence(message), hint));
+        return sendResponse(event, resourceId, { failure: joinSentences(toSentence(message), hint) });
     }
     await sendResponse(event, resourceId);
   }

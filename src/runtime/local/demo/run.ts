@@ -23,7 +23,7 @@ import { schemas } from '../../../core/platform/store/schemas.ts';
 import { summarizeDiff } from '../../../views/changes/change.ts';
 import { defaultTenant } from '../bootstrap.ts';
 import { addFiles, findFiles } from '../knowledge-client.ts';
-import { createInProcessClient } from '../offline-knowledge.ts';
+import { createOwnerClient } from '../offline-knowledge.ts';
 import { findPackageRoot } from '../package-root.ts';
 import { sendAlertPayload } from '../webhook-client.ts';
 
@@ -45,7 +45,7 @@ export async function addSamples(
   const root = findPackageRoot();
   const files = await findFiles([join(root, path)]);
   await addFiles(
-    createInProcessClient(ports, wait),
+    createOwnerClient(ports, wait),
     files.map((file) => ({ ...file, path: relative(root, file.location).replaceAll(sep, '/') })),
     { metadata: sampleMetadata },
   );

@@ -27,6 +27,7 @@ const trustedRoles = {
   'policy-evaluator': 'It approves what the policy allows.',
   'create-user': 'It adds owners. Only an operator can invoke it.',
   migrator: 'It rewrites all records during an upgrade. Only a deployment can invoke it.',
+  provisioner: 'It writes the users and the policy of the deployed document, and takes no input from its caller.',
   executor: 'It has the credentials that write to targets.',
 };
 
@@ -161,8 +162,8 @@ test.for(forgeries)('only a trusted role can forge $name', { timeout: 120_000 },
 
 test.for(escalations)('only the listed roles can forge $name', { timeout: 120_000 }, async (escalation) => {
   const successful = toRoleNames(await listSuccessfulRoles(escalation, roles));
-  // It may write any record.
-  expect(successful.filter((name) => name !== 'migrator')).toEqual(escalation.succeedsFor);
+  // Only a deployment invokes these.
+  expect(successful.filter((name) => name !== 'migrator' && name !== 'provisioner')).toEqual(escalation.succeedsFor);
   expect(Object.keys(trustedRoles)).toEqual(expect.arrayContaining(successful));
 });
 

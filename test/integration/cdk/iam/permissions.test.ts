@@ -64,6 +64,7 @@ const triggerPermissions: Readonly<Record<string, readonly string[]>> = {
   'workflow-failure': ['sqs:SendMessage UndeliveredEvents'],
   'cluster-reader': ['sqs:SendMessage UndeliveredEvents'],
   'change-recorder': ['lambda:InvokeFunction ChangeRecorder', 'sqs:SendMessage UndeliveredEvents'],
+  provisioner: ['secretsmanager:GetSecretValue Secrets configuration'],
   migrator: [
     ...['GetItem', 'Query', 'Scan', 'PutItem', 'DeleteItem', 'ConditionCheckItem'].map(
       (action) => `dynamodb:${action} IncidentsTable`,
@@ -93,7 +94,8 @@ function getExpectedPermissions(id: FunctionId, emailEnabled = false): string[] 
       // The default deployment uses a collection and Bedrock.
       if (/^Domain|ApiKey$/.test(grant.resource)) return [];
       const actions = grant.actions.filter((action) => !withheld.includes(action));
-      if (grant.resource === 'Secrets') return actions.map((action) => `${action} Secrets ${secrets}`);
+      if (grant.resource === 'Secrets')
+        return actions.flatMap((action) => [secrets].flat().map((scope) => `${action} Secrets ${scope}`));
       const part = grant.prefix ? ` ${grant.prefix}` : grant.executions ? ' executions' : '';
       const indexes = reads === undefined ? (grant.indexes ?? []) : [];
       return [
@@ -108,7 +110,7 @@ function getExpectedPermissions(id: FunctionId, emailEnabled = false): string[] 
   if (id === 'alert-consumer' || id === 'sweeper')
     for (const action of ['DescribeAlarms', 'DescribeAlarmContributors', 'ListAlarmMuteRules'])
       permissions.push(`cloudwatch:${action} Alarms`);
-  if (id === 'sweeper' || id === 'create-user') permissions.push('dynamodb:Scan IncidentsTable');
+  if (['sweeper', 'create-user', 'provisioner'].includes(id)) permissions.push('dynamodb:Scan IncidentsTable');
   return [...new Set([...permissions, ...(triggerPermissions[id] ?? [])])].toSorted();
 }
 
@@ -155,6 +157,7 @@ function getResourceName(resource: unknown): string {
     [/:execution:mendgate-investigation:\*$/, 'InvestigationMachine executions'],
     [/:execution:mendgate-remediation:\*$/, 'RemediationMachine executions'],
     [/:secret:mendgate\/\w+\.\*$/, 'Secrets webhooks'],
+    [/:secret:mendgate\/configuration\/\*$/, 'Secrets configuration'],
     [/:secret:mendgate\/links-\?{6}$/, 'Secrets link-key'],
     [/:secret:mendgate\/redaction-\?{6}$/, 'Secrets redaction'],
     [/:secret:mendgate\/repository-\*$/, 'Secrets repositories'],

@@ -30,9 +30,9 @@ const template = () => synthesizeStack({ tenant, clusters, vpc }).template;
 
 const roleStatements = (id: FunctionId) => listFunctionStatements(template(), id);
 
-/** Evaluates a request against every function's role and returns the functions that may make it. */
+/** Returns the functions whose roles allow a request. It leaves out `provisioner`, which has a test of its own. */
 function allowedFunctions(action: string, resource: string, context: Record<string, string> = {}): FunctionId[] {
-  return functionIds.filter((id) => isAllowed(roleStatements(id), action, resource, context));
+  return functionIds.filter((id) => id !== 'provisioner' && isAllowed(roleStatements(id), action, resource, context));
 }
 
 const getArn = (type: string, prefix = '') =>
@@ -66,7 +66,7 @@ describe('table', () => {
   });
 
   test('every function with a store reads the data format, and only two can write it', () => {
-    const withStore = functionIds.filter((id) => getFunctionPorts(id).includes('store'));
+    const withStore = functionIds.filter((id) => id !== 'provisioner' && getFunctionPorts(id).includes('store'));
     expect(allowedOnKey('GetItem', dataFormatKey)).toEqual(expect.arrayContaining(withStore));
     expect(allowedOnKey('PutItem', dataFormatKey).toSorted()).toEqual(['create-user', 'sweeper']);
   });
@@ -90,6 +90,7 @@ describe('table', () => {
             'renderer',
             'change-recorder',
             'migrator',
+            'provisioner',
           ].includes(id),
       ),
     );
@@ -161,6 +162,23 @@ describe('table', () => {
     expect(allowedOnKey('PutItem', key)).toEqual(writers);
     expect(allowedOnKey('DeleteItem', key)).toEqual(['policy-evaluator']);
   });
+});
+
+test('no function reaches the provisioner or its secrets, and it changes only what an owner configures', () => {
+  const arn = 'arn:{AWS::Partition}:lambda:{AWS::Region}:{AWS::AccountId}:function:mendgate-provisioner';
+  expect(allowedFunctions('lambda:InvokeFunction', arn)).toEqual([]);
+  expect(secretReaders('configuration/TOKEN')).toEqual([]);
+  const statements = roleStatements('provisioner');
+  const secrets = ['configuration/TOKEN', 'credentials/acme/db', `${webhookSecretPrefix}grafana`, linkSecretName];
+  const canRead = (name: string) => isAllowed(statements, 'secretsmanager:GetSecretValue', secretArn(name), {});
+  expect(secrets.filter(canRead)).toEqual(['configuration/TOKEN']);
+  const table = getArn('AWS::DynamoDB::Table', 'IncidentsTable');
+  const canWrite = ({ pk }: Key) => isAllowed(statements, 'dynamodb:PutItem', table, { 'dynamodb:LeadingKeys': pk });
+  const [user, token] = [keys.user(tenant, 'ada'), keys.token('0'.repeat(64))];
+  expect([user, token, keys.killSwitch(tenant), keys.approvalRequest(tenant, 'i', 'a')].filter(canWrite)).toEqual([
+    user,
+  ]);
+  expect(statements.flatMap(({ Action }) => toArray(Action)).join()).not.toMatch(/kms:Sign|sts:|states:|lambda:|sqs:/);
 });
 
 describe('models and knowledge', () => {
@@ -326,6 +344,7 @@ test('only the functions that call targets, models or the search index join the 
     'mendgate-probe-worker',
     'mendgate-dry-run',
     'mendgate-executor',
+    'mendgate-provisioner',
   ]);
 });
 

@@ -152,7 +152,7 @@ function resolveIdentity({ issuer, subject, email }: CreateUserRequest, site: Si
 export const getUserEtag = ({ rev }: Pick<Stored<User>, 'rev'>): string => `"${rev}"`;
 
 /**
- * Updates a user. There is no `caller` if the server's configuration makes the change as it starts.
+ * Updates a user. There is no `caller` if a deployment's configuration document makes the change.
  *
  * @throws MendgateError `Unprocessable` if the update would remove the last owner.
  */
@@ -195,7 +195,7 @@ export async function updateUser(
       log: [
         {
           at: now,
-          actor: caller ? { kind: 'user', id: caller.id } : { kind: 'system', id: 'start' },
+          actor: caller ? { kind: 'user', id: caller.id } : { kind: 'system', id: 'deployment' },
           event: 'user_updated',
           subject: id,
           detail: {
