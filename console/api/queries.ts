@@ -10,6 +10,8 @@ export const queryKeys = {
   site: ['site'],
   me: ['me'],
   incidents: ['incidents'],
+  /** Matches the details of every incident. */
+  allIncidents: ['incident'],
   incident: (id: string) => ['incident', id],
   log: (id: string) => ['log', id],
   evidence: (request: object) => ['evidence', request],

@@ -132,12 +132,27 @@ export const splitList = (text: string | undefined): string[] | undefined => tex
 
 /** Returns a function that renders a confirmation, which can ask for further values. */
 export const confirm =
-  (title: string, text: string, submit: FormDefinition['submit'], fields: readonly Field[] = []) =>
+  (title: string, text: string, submit: FormDefinition['submit'], fields: FormDefinition['fields'] = []) =>
   (onClose: () => void) => (
     <FormDialog title={title} fields={fields} submit={submit} onClose={onClose}>
       <InlineText text={text} maxLength={1000} />
     </FormDialog>
   );
+
+/** What the removal of one version of a record does, and the request that removes that version. */
+export interface Removal extends Pick<FormDefinition, 'version' | 'submit'> {
+  lines: string[];
+}
+
+/** Like `confirm`, for a removal. `load` reads the record, when the dialog opens and after a conflict. */
+export const confirmRemoval = (title: string, load: () => Promise<Removal | undefined>) => (onClose: () => void) => {
+  async function loadForm(): Promise<DialogForm | undefined> {
+    const removal = await load();
+    const children = removal?.lines.map((line) => <InlineText key={line} text={line} maxLength={1000} />);
+    return removal && { ...removal, fields: [], children };
+  }
+  return <EditDialog title={title} load={loadForm} onClose={onClose} />;
+};
 
 /** The input that suits a field. */
 export function Control({ field, value, onChange }: ControlProps): ReactNode {

@@ -63,10 +63,13 @@ function WeeklyPicker({ value, onChange }: ControlProps): ReactNode {
   return (
     <SpaceBetween direction="horizontal" size="s" alignItems="center">
       {dayNames
-        .map((name) => name.slice(0, 3))
-        .map((day) => (
+        .map((name) => ({ name, day: name.slice(0, 3) }))
+        .map(({ name, day }) => (
           <Checkbox
             key={day}
+            // Otherwise, the label of the field would be the name of every day.
+            ariaLabelledby=""
+            ariaLabel={name}
             controlId={`weekly-${day}`}
             checked={days.includes(day)}
             onChange={({ detail }) =>
@@ -91,7 +94,8 @@ export const timeZoneField = (initial = browserTimeZone): Field => ({
   control: TimeZonePicker,
 });
 
-const TimeZonePicker = ({ value, onChange }: ControlProps): ReactNode => (
+/** A searchable list of time zones. */
+export const TimeZonePicker = ({ value, onChange }: Pick<ControlProps, 'value' | 'onChange'>): ReactNode => (
   <Select
     options={[...new Set([value, 'UTC', ...Intl.supportedValuesOf('timeZone')])].map((name) => ({ value: name }))}
     selectedOption={{ value }}

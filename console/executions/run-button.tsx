@@ -5,20 +5,32 @@ import { useMutation } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { navigate } from 'wouter/use-browser-location';
 import type { RunbookDefinition } from '../../src/contracts/runbooks/definition.ts';
+import type { RunbookVersion } from '../../src/contracts/runbooks/runbook.ts';
 import type { RequestBody } from '../../src/shared/api/client.ts';
-import { api } from '../api/client.ts';
+import { api, toApiError } from '../api/client.ts';
 import { useRunbooks } from '../api/runbooks.ts';
-import { EditDialog, type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
+import { type DialogForm, EditDialog, type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
 import { ErrorAlert } from '../components/section.tsx';
 import { useDialog } from '../forms/dialog-host.tsx';
+import { VersionDiff } from '../runbooks/versions-tab.tsx';
 
-/** Asks for the parameters of a runbook's active version and starts it. */
-export function RunRunbookButton({ name }: { name: string }): ReactNode {
+/** Asks for the parameters of a runbook's active version and starts it. `shown` is the version on the page. */
+export function RunRunbookButton({ name, shown }: { name: string; shown: number }): ReactNode {
   const openDialog = useDialog();
-  const load = async () => ({
-    fields: listFields(await fetchActiveDefinition(name)),
-    submit: (values: FormValues) => start(name, values),
-  });
+  async function load(): Promise<DialogForm> {
+    const active = await fetchActiveVersion(name);
+    return {
+      version: String(active.version),
+      fields: listFields(active.definition),
+      submit: (values) => start(active, values),
+      children: (
+        <div>
+          This runs version {active.version} of {name}.
+          {active.version !== shown && <VersionDiff name={name} from={shown} to={active.version} />}
+        </div>
+      ),
+    };
+  }
   const dialog = (onClose: () => void) => <EditDialog title="Run runbook" load={load} onClose={onClose} />;
   return <Button onClick={() => openDialog(dialog)}>Run</Button>;
 }
@@ -26,18 +38,26 @@ export function RunRunbookButton({ name }: { name: string }): ReactNode {
 /** Asks which active runbook to run for an incident, and for its parameters. */
 export function RunForIncidentDialog({ incident, onClose }: { incident: string; onClose(): void }): ReactNode {
   const runbooks = useRunbooks(false);
-  const active = useMutation({ mutationFn: fetchActiveDefinition });
+  const active = useMutation({ mutationFn: fetchActiveVersion });
   const options = (runbooks.data ?? []).flatMap(({ name, active }) => (active ? [{ value: name, label: name }] : []));
   const error = runbooks.error ?? active.error;
+  const chosen = active.data;
+  const submit = async (values: FormValues) =>
+    chosen &&
+    start(chosen, { ...values, _incident: incident }).catch((refusal) => {
+      // Another version has been activated, which the next attempt runs.
+      if (toApiError(refusal).status === 412) active.mutate(chosen.name);
+      throw refusal;
+    });
   return (
     <FormDialog
       title="Run runbook"
-      disabled={active.data === undefined}
-      fields={active.data ? listFields(active.data).filter(({ name }) => name !== '_incident') : []}
-      submit={(values) => start(String(active.variables), { ...values, _incident: incident })}
+      disabled={chosen === undefined}
+      fields={chosen ? listFields(chosen.definition).filter(({ name }) => name !== '_incident') : []}
+      submit={submit}
       onClose={onClose}
     >
-      <FormField label="Runbook" description="Pending plans of this incident are withdrawn.">
+      <FormField label="Runbook" description="Pending plans of this incident are withdrawn." constraintText={chosen && `This runs version ${chosen.version}.`}>
         <Select
           options={options}
           empty="No runbook is active"
@@ -50,11 +70,11 @@ export function RunForIncidentDialog({ incident, onClose }: { incident: string; 
   );
 }
 
-async function fetchActiveDefinition(name: string): Promise<RunbookDefinition> {
+async function fetchActiveVersion(name: string): Promise<RunbookVersion> {
   const { active, latestVersion } = (await api.call('get-runbook', { params: { runbook: name } })).runbook;
   return (
     await api.call('get-runbook', { params: { runbook: name }, query: { version: active?.version ?? latestVersion } })
-  ).version.definition;
+  ).version;
 }
 
 /** Parameter names start with a letter, so the other two fields cannot collide with them. */
@@ -75,10 +95,10 @@ const listFields = ({ parameters, steps }: RunbookDefinition): Field[] => [
 ];
 
 async function start(
-  runbook: string,
+  { name: runbook, version }: RunbookVersion,
   { _incident: incident, _cluster: cluster, ...params }: FormValues,
 ): Promise<void> {
-  const body = { runbook, params, incident, cluster };
+  const body = { runbook, version, params, incident, cluster };
   const started = await api.call('start-execution', { body: body as RequestBody<'start-execution'> });
   navigate(`/incidents/${started.incident}`);
 }

@@ -6,7 +6,7 @@ import { ErrorAlert } from '../components/section.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 import type { Conflict, FieldChange, FormState } from './use-form.ts';
 
-type Props = { form: Pick<FormState, 'conflict' | 'error' | 'hasFieldErrors'>; header?: string };
+type Props = { form: Pick<FormState, 'conflict' | 'error' | 'hasFieldErrors' | 'edits'>; header?: string };
 
 /** Says why a form was not saved, and scrolls that into view. */
 export function FormProblem({ form, header = 'The request failed' }: Props): ReactNode {
@@ -14,7 +14,7 @@ export function FormProblem({ form, header = 'The request failed' }: Props): Rea
   if (!conflict && !error && !hasFieldErrors) return null;
   return (
     <Reveal>
-      {conflict && <ConflictAlert {...conflict} />}
+      {conflict && <ConflictAlert {...conflict} hasInput={Object.keys(form.edits).length > 0} />}
       {error && <ErrorAlert header={header} error={error} />}
       {hasFieldErrors && !error && <Alert type="error">Nothing was saved. Correct the marked fields.</Alert>}
     </Reveal>
@@ -31,19 +31,19 @@ function Reveal({ children }: { children: ReactNode }): ReactNode {
   );
 }
 
-function ConflictAlert({ type, by, changes }: Conflict): ReactNode {
+function ConflictAlert({ type, by, changes, hasInput }: Conflict & { hasInput: boolean }): ReactNode {
   const editor = by && <InlineText text={`The last recorded change is by ${by}. `} />;
   if (type === 'removed')
     return (
       <Alert type="error" header="This was removed in the meantime">
         {editor}
-        Nothing was saved. Copy any input that you want to keep.
+        Nothing was saved.{hasInput && ' Copy any input that you want to keep.'}
       </Alert>
     );
   return (
     <Alert type="warning" header="This was changed in the meantime">
       {editor}
-      Nothing was saved. The form now shows the latest version, with your input. Review it and submit it again.
+      Nothing was saved. The form now shows the latest version{hasInput && ', with your input'}. Review it and submit it again.
       {changes.map((change) => (
         <ChangeLine key={change.field.name} {...change} />
       ))}

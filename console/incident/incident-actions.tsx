@@ -17,7 +17,7 @@ import { api } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { isOwner, useCurrentUser } from '../app/session.ts';
-import { type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
+import { type DialogForm, EditDialog, type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
 import { useNowInstant } from '../components/time.tsx';
 import { RunForIncidentDialog } from '../executions/run-button.tsx';
 import { useDialog } from '../forms/dialog-host.tsx';
@@ -29,11 +29,6 @@ import { toDisplayLine } from '../view-models/text.ts';
 import { MergeDialog } from './merge-dialog.tsx';
 
 const forms = {
-  assign: {
-    title: 'Assign',
-    hint: 'If email is set up and the assignee has an address, they are notified.',
-    fields: [{ name: 'user', label: 'User ID', description: 'Leave it empty to unassign.' }],
-  },
   comment: {
     title: 'Add comment',
     hint: 'Comments appear in the timeline and cannot be edited.',
@@ -51,7 +46,7 @@ const forms = {
   },
   reopen: { title: 'Reopen', hint: 'The incident is escalated, so that a user takes over.', fields: [] },
 } satisfies Record<string, { title: string; hint: string; fields: Field[] }>;
-type Action = keyof typeof forms | 'fix' | 'merge' | 'split' | 'triage' | 'runbook' | 'silence' | 'erase';
+type Action = keyof typeof forms | 'assign' | 'fix' | 'merge' | 'split' | 'triage' | 'runbook' | 'silence' | 'erase';
 
 /** Lists the alerts that a silence can apply to, firing ones first. A user's report is never suppressed. */
 const listSilenceable = ({ alerts }: IncidentDetails) =>
@@ -93,7 +88,7 @@ export function IncidentActions({ details }: { details: IncidentDetails }): Reac
       disabled: obstacle !== undefined,
       disabledReason: obstacle ? toSentence(obstacle) : '',
     },
-    toItem('assign'),
+    { id: 'assign', text: 'Assign' },
     toItem('comment'),
     { id: 'triage', text: 'Review triage', disabled: isRunning || incident.triage === undefined },
     toItem('investigate', isRunning || details.alerts.length === 0),
@@ -137,17 +132,31 @@ function ActionDialog({ action, ...props }: DialogProps & { action: Action }): R
     return triage && <TriageForm incident={props.details.incident} triage={triage} onClose={props.onClose} />;
   if (action === 'merge') return <MergeDialog incident={props.details.incident} send={send} onClose={props.onClose} />;
   if (action === 'runbook') return <RunForIncidentDialog incident={id} onClose={props.onClose} />;
+  if (action === 'assign') return <AssignDialog {...props} />;
   if (action === 'split') return <SplitDialog {...props} />;
   if (action === 'silence') return <SilenceDialog alerts={listSilenceable(props.details)} onClose={props.onClose} />;
   if (action === 'erase') return <EraseDialog {...props} />;
   const { title, hint, fields } = forms[action];
-  const submit = (values: FormValues) =>
-    send({ command: action, ...(action === 'assign' && { user: null }), ...values } as IncidentCommand);
+  const submit = (values: FormValues) => send({ command: action, ...values } as IncidentCommand);
   return (
     <FormDialog title={title} fields={fields} submit={submit} onClose={props.onClose}>
       <span>{hint}</span>
     </FormDialog>
   );
+}
+
+function AssignDialog({ details: { incident }, onClose }: DialogProps): ReactNode {
+  const send = useIncidentRequest(incident.id);
+  async function load(): Promise<DialogForm> {
+    const { assignee } = (await api.call('get-incident', { params: { incident: incident.id } })).incident;
+    return {
+      version: assignee,
+      fields: [{ name: 'user', label: 'User ID', description: 'Leave it empty to unassign.', initial: assignee }],
+      submit: ({ user }) => send({ command: 'assign', user: user ?? null, base: assignee ?? null }),
+      children: <span>If email is set up and the assignee has an address, they are notified.</span>,
+    };
+  }
+  return <EditDialog title="Assign" load={load} onClose={onClose} />;
 }
 
 function EraseDialog({ details: { incident }, onClose }: DialogProps): ReactNode {

@@ -3,6 +3,7 @@ import Link from '@cloudscape-design/components/link';
 import { Fragment, type ReactNode, useState } from 'react';
 import { type IncidentDetails, listWaitingPlans } from '../../src/contracts/api/incidents.ts';
 import type { IncidentOverview } from '../../src/contracts/incidents/overview.ts';
+import { describeSilences } from '../../src/views/alerts/suppression.ts';
 import { describeRequest } from '../../src/views/decision/request.ts';
 import { toEntries } from '../../src/views/decision/section.ts';
 import { describeHeader, omitShown } from '../../src/views/incidents/header.ts';
@@ -58,6 +59,7 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
         {/* A pending plan shows what the incident waits for. */}
         <Status label={status}>{plans.length > 0 ? status.name : formatStatus(incident, overview)}</Status>
         {incident.flapping && <span className="mg-secondary">flapping</span>}
+        {details.silences && <span className="mg-secondary">silenced</span>}
       </HeaderContext>
       <div className="mg-incident-actions">
         {incident.mergedInto ? (
@@ -105,7 +107,7 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
         </Fragment>
       ))}
       {canEdit && <Controls details={details} />}
-      <MoreLines label="Also" lines={also} />
+      <MoreLines label="Also" lines={[...describeSilences(details), ...also]} />
       <MoreLines label="Seen" lines={seen} />
       {warnings.length > 0 && <ReasoningNotes notes={warnings} />}
       {plans.length === 0 && (

@@ -46,7 +46,7 @@ export const alertSourceIntegration: Integration = {
           ),
         remove: {
           warning: `The secret of ${id} is deleted. Its incidents are kept.`,
-          submit: () => api.call('remove-webhook', { params: { webhook: id } }),
+          submit: (ifMatch) => api.call('remove-webhook', { params: { webhook: id }, ifMatch }),
         },
         actions: listActions(context, webhook),
       };

@@ -44,7 +44,7 @@ export const channelIntegration: Integration = {
         ),
       remove: {
         warning: `Nothing more is sent to ${name}. The credential ${spec.credential} is kept.`,
-        submit: () => api.call('delete-channel', { params: { channel: name } }),
+        submit: (ifMatch) => api.call('delete-channel', { params: { channel: name }, ifMatch }),
       },
     })),
     add: buildForm(context),

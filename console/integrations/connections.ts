@@ -42,7 +42,7 @@ export const connectionIntegration: Integration = {
           loadForm(api.callWithEtag('get-connection', { params: { connection: name } }), (current) =>
             buildConnectionForm(credentials, current.spec),
           ),
-        remove: { warning: warn(name), submit: () => api.call('delete-connection', { params: { connection: name } }) },
+        remove: { warning: warn(name), submit: (ifMatch) => api.call('delete-connection', { params: { connection: name }, ifMatch }) },
       })),
       add: buildConnectionForm(credentials),
       test: canApprove(me) && (async (connection) => [await api.call('test-connection', { params: { connection } })]),
@@ -63,7 +63,7 @@ export const credentialIntegration: Integration = {
         loadForm(api.callWithEtag('get-credential', { params: { credential: item.name } }), buildCredentialForm),
       remove: {
         warning: warn(item.name),
-        submit: () => api.call('delete-credential', { params: { credential: item.name } }),
+        submit: (ifMatch) => api.call('delete-credential', { params: { credential: item.name }, ifMatch }),
       },
     })),
     add: buildCredentialForm(),

@@ -31,7 +31,7 @@ export const evidenceSourceIntegration: Integration = {
           ),
         remove: {
           warning: `Investigations will no longer read ${item.name}. Its credential is deleted.`,
-          submit: () => api.call('delete-evidence-source', { params: { source: item.name } }),
+          submit: (ifMatch) => api.call('delete-evidence-source', { params: { source: item.name }, ifMatch }),
         },
       })),
       add: buildForm(types, projects),

@@ -53,7 +53,8 @@ export interface Item {
   isBuiltIn?: boolean;
   /** Reads the item's latest version, and returns the form for it. */
   edit?(): Promise<HttpResult<Form>>;
-  remove?: { warning: string; submit(): Promise<unknown> };
+  /** `ifMatch` is the ETag that `edit` has read. */
+  remove?: { warning: string; submit(ifMatch: string | undefined): Promise<unknown> };
   actions?: Dialogs;
 }
 

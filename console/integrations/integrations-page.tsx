@@ -5,7 +5,7 @@ import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useBacklog } from '../api/queries.ts';
 import { isOwner, useCurrentUser, useSiteConfig } from '../app/session.ts';
-import { confirm } from '../components/form-dialog.tsx';
+import { confirmRemoval, type Removal } from '../components/form-dialog.tsx';
 import { type Dialogs, ResourceTable } from '../components/resource-table.tsx';
 import { type NewSecret, SecretAlert } from '../components/secret-alert.tsx';
 import { Message } from '../components/untrusted-text.tsx';
@@ -68,10 +68,17 @@ function IntegrationSection({ title, noun, description, isEssential, testsOnSave
   const addDialog = Array.isArray(add)
     ? explainSetup(addLabel, add)
     : add && addItem(add, items, { title: addLabel, testsOnSave });
+  async function loadRemoval({ name, edit }: Pick<Item, 'name' | 'edit'>): Promise<Removal | undefined> {
+    // The version is read first, so that the dialog never describes an older one than it removes.
+    const version = (await edit?.())?.etag;
+    const item = (await load(context)).items.find((other) => other.name === name);
+    const remove = item?.remove;
+    return remove && { version, lines: [`${name}: ${formatDetails(item)}`, remove.warning], submit: () => remove.submit(version) };
+  }
   const listActions = ({ name, edit, remove, actions }: Item): Dialogs => ({
     ...actions,
     ...(canEdit && edit && { Edit: editItem(name, edit, { title: `Update ${name}`, testsOnSave }) }),
-    ...(canEdit && remove && { Remove: confirm(`Remove ${noun}`, remove.warning, remove.submit) }),
+    ...(canEdit && remove && { Remove: confirmRemoval(`Remove ${noun}`, () => loadRemoval({ name, ...(edit && { edit }) })) }),
   });
   return (
     <ResourceTable
@@ -83,7 +90,7 @@ function IntegrationSection({ title, noun, description, isEssential, testsOnSave
       getName={({ name }) => name}
       columns={{
         Name: ({ name }) => name,
-        Details: ({ details }) => details.filter(Boolean).join(' · '),
+        Details: formatDetails,
         Status: (item) => <ItemStatus targets={[`${noun} ${item.name}`]} {...item} />,
       }}
       create={{ ...actions, ...(canEdit && addDialog && { [addLabel]: addDialog }) }}
@@ -99,6 +106,8 @@ function IntegrationSection({ title, noun, description, isEssential, testsOnSave
     </ResourceTable>
   );
 }
+
+const formatDetails = ({ details }: Item): string => details.filter(Boolean).join(' · ');
 
 function ItemStatus({ status = ['info', 'Configured'], targets }: Item): ReactNode {
   const { unreadableTargets = [], openCircuits = [] } = useBacklog().data ?? {};

@@ -29,7 +29,7 @@ export const repositoryIntegration: Integration = {
       edit: () => loadForm(api.callWithEtag('get-repository', { params: { repository: item.id } }), buildForm),
       remove: {
         warning: `Mendgate will no longer read ${item.url}, or open or follow pull requests in it. Revoke its tokens at the provider too.`,
-        submit: () => api.call('disconnect-repository', { params: { repository: item.id } }),
+        submit: (ifMatch) => api.call('disconnect-repository', { params: { repository: item.id }, ifMatch }),
       },
     })),
     add: buildForm(),

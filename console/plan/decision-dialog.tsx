@@ -17,12 +17,12 @@ import { useIncident } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import type { FormValues } from '../components/form-dialog.tsx';
 import { ErrorAlert } from '../components/section.tsx';
-import { findRefusal } from '../components/time-fields.tsx';
+import { findRefusal, TimeZonePicker } from '../components/time-fields.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 import { FormProblem } from '../forms/form-problem.tsx';
 import { useForm } from '../forms/use-form.ts';
 import { useSubmit } from '../forms/use-submit.ts';
-import { timeZone } from '../view-models/format.ts';
+import { timeZone as browserTimeZone } from '../view-models/format.ts';
 import { findRequestUpdate, type RequestUpdate } from '../view-models/request-updates.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 import { DecisionView } from './decision-view.tsx';
@@ -48,6 +48,7 @@ export function DecisionDialog({ approvalRequest: opened, verdict, link, onClose
   const { reason = '' } = form.typed;
   const [submitted, setSubmitted] = useState(false);
   const [chosenTime, setStartTime] = useState<string>();
+  const [timeZone, setTimeZone] = useState(browserTimeZone);
   const [isAskedFirst, setAskedFirst] = useState(false);
   const isPlanApproval = verdict === 'approved' && approvalRequest.kind === 'plan_approval';
   // Another approver's schedule hides the field, which must then neither be sent nor block the button.
@@ -137,7 +138,9 @@ export function DecisionDialog({ approvalRequest: opened, verdict, link, onClose
             value={startTime}
             error={isBadTime && (submitted || startTime !== '') && (timeRefusal ?? 'Enter a time in the future.')}
             onChange={setStartTime}
-          />
+          >
+            <TimeZonePicker value={timeZone} onChange={setTimeZone} />
+          </StartTime>
         )}
         {update ? (
           <UpdateAlert {...update} onReview={review} />
@@ -194,9 +197,11 @@ interface StartTimeProps {
   value: string | undefined;
   error: string | false;
   onChange(value: string | undefined): void;
+  /** The picker of the time zone. */
+  children: ReactNode;
 }
 
-function StartTime({ value, error, onChange }: StartTimeProps): ReactNode {
+function StartTime({ value, error, onChange, children }: StartTimeProps): ReactNode {
   return (
     <SpaceBetween size="xs">
       <Checkbox checked={value !== undefined} onChange={({ detail }) => onChange(detail.checked ? '' : undefined)}>
@@ -204,7 +209,7 @@ function StartTime({ value, error, onChange }: StartTimeProps): ReactNode {
       </Checkbox>
       {value !== undefined && (
         <FormField
-          label={`Start time (${timeZone})`}
+          label="Start time"
           constraintText="If it cannot start within an hour of this time, it does not run. You can cancel until it starts."
           errorText={error}
         >
@@ -215,6 +220,7 @@ function StartTime({ value, error, onChange }: StartTimeProps): ReactNode {
           />
         </FormField>
       )}
+      {value !== undefined && <FormField label="Time zone">{children}</FormField>}
     </SpaceBetween>
   );
 }

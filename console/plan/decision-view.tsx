@@ -83,9 +83,9 @@ export const Entries = ({ entries }: { entries: readonly Entry[] }): ReactNode =
   [...entries.entries()].map(([position, entry]) => <EntryView key={position} entry={entry} />);
 
 /** Only a warning or a teammate's remark gets a colored box. */
-function EntryView({ entry: { label, lines, level, remark, isBackground } }: { entry: Entry }): ReactNode {
+function EntryView({ entry: { label, lines, level, remark, isBackground, hasCode } }: { entry: Entry }): ReactNode {
   // A remark is shown as it was written. A warning or a fact can quote a value, whose backticks the approver must see.
-  const Text = remark ? InlineText : level === 'info' || isBackground ? Message : Sentence;
+  const Text = remark ? InlineText : level === 'info' || isBackground || hasCode ? Message : Sentence;
   const body = [...lines.entries()].map(([position, text]) => (
     <p key={position}>
       <Text text={text} maxLength={maxLineLength} />

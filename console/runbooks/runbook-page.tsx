@@ -1,29 +1,27 @@
 import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
 import ButtonDropdown from '@cloudscape-design/components/button-dropdown';
-import Checkbox from '@cloudscape-design/components/checkbox';
 import Header from '@cloudscape-design/components/header';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import Tabs from '@cloudscape-design/components/tabs';
-import { type ReactNode, useEffect, useState } from 'react';
+import { type ReactNode, useEffect } from 'react';
 import { useLocation, useParams, useSearchParams } from 'wouter';
 import type { RunbookDetails } from '../../src/contracts/api/runbooks.ts';
-import { listRunbookSteps } from '../../src/contracts/runbooks/definition.ts';
-import { describeRunbookStep } from '../../src/views/runbooks/definition.ts';
 import { describeRunbookOrigin } from '../../src/views/runbooks/runbook.ts';
 import { api } from '../api/client.ts';
 import { useRefreshRunbooks, useRunbook } from '../api/runbooks.ts';
 import { useIsShown } from '../app/features.ts';
 import { canApprove, isOwner, useCurrentUser } from '../app/session.ts';
-import { FormDialog } from '../components/form-dialog.tsx';
+import { confirm } from '../components/form-dialog.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { QueryContent, Section } from '../components/section.tsx';
 import { InlineText, TextBlock } from '../components/untrusted-text.tsx';
 import { RunRunbookButton } from '../executions/run-button.tsx';
 import { useDialog } from '../forms/dialog-host.tsx';
+import { ActivateDialog } from './activate-dialog.tsx';
 import { LeftOutSection } from './left-out.tsx';
 import { ProblemList, RunbookStatus, RunbookView } from './runbook-view.tsx';
-import { VersionDiff, VersionsTab } from './versions-tab.tsx';
+import { VersionsTab } from './versions-tab.tsx';
 
 /** Shows one version of a runbook for review. */
 export function RunbookPage(): ReactNode {
@@ -94,10 +92,6 @@ function download(name: string, text: string): void {
 }
 
 const changes = {
-  activate: {
-    title: 'Activate',
-    text: 'This version will be proposed for matching incidents and run under the approval policy.',
-  },
   share: {
     title: 'Share',
     text: 'All projects can then see and run it. That includes all versions and the passages that they cite.',
@@ -108,16 +102,18 @@ const changes = {
     text: 'The runbook is deactivated, hidden and not drafted again. Its versions are kept.',
   },
 };
-type Change = keyof typeof changes;
 
 function Actions({ details }: { details: RunbookDetails }): ReactNode {
   const me = useCurrentUser();
   const [, navigate] = useLocation();
   const openDialog = useDialog();
-  const confirmChange = (change: Change) =>
-    openDialog((onClose) => <ChangeDialog change={change} details={details} onClose={onClose} />);
+  const refresh = useRefreshRunbooks();
   const { name, active, archived, limitedTo } = details.runbook;
   const { version, source } = details.version;
+  function confirmChange(change: keyof typeof changes): void {
+    const submit = () => api.call(`${change}-runbook`, { params: { runbook: name } }).then(refresh);
+    openDialog(confirm(changes[change].title, changes[change].text, submit));
+  }
   const hasErrors = details.problems.some(({ severity }) => severity === 'error');
   const isShown = useIsShown();
   const items = [
@@ -139,71 +135,17 @@ function Actions({ details }: { details: RunbookDetails }): ReactNode {
         Actions
       </ButtonDropdown>
       {canApprove(me) && <Button onClick={() => navigate(`/runbooks/${name}/edit?version=${version}`)}>Edit</Button>}
-      {active?.version === version && canApprove(me) && <RunRunbookButton name={name} />}
+      {active?.version === version && canApprove(me) && <RunRunbookButton name={name} shown={version} />}
       {active?.version !== version && (
         <Button
           variant="primary"
           disabled={hasErrors || !isOwner(me)}
           disabledReason={hasErrors ? 'Correct the errors first.' : 'Only an owner can activate a runbook.'}
-          onClick={() => confirmChange('activate')}
+          onClick={() => openDialog((onClose) => <ActivateDialog name={name} version={version} onClose={onClose} />)}
         >
           Activate version {version}
         </Button>
       )}
     </SpaceBetween>
-  );
-}
-
-function ChangeDialog({
-  change,
-  details,
-  onClose,
-}: {
-  change: Change;
-  details: RunbookDetails;
-  onClose(): void;
-}): ReactNode {
-  const refresh = useRefreshRunbooks();
-  const { name, active } = details.runbook;
-  const { version, definition } = details.version;
-  const required = change === 'activate' ? details.stepsToConfirm : [];
-  const [confirmedSteps, setConfirmedSteps] = useState<number[]>([]);
-  const submit = async () => {
-    const params = { runbook: name };
-    await (change === 'activate'
-      ? api.call('activate-runbook', { params, body: { version, confirmedSteps } })
-      : api.call(`${change}-runbook`, { params }));
-    await refresh();
-  };
-  return (
-    <FormDialog
-      title={changes[change].title}
-      fields={[]}
-      disabled={required.some((number) => !confirmedSteps.includes(number))}
-      submit={submit}
-      onClose={onClose}
-    >
-      <Box>{changes[change].text}</Box>
-      {change === 'activate' && active && <VersionDiff name={name} from={active.version} to={version} />}
-      {required.length > 0 && <Box>This runbook was drafted. Confirm each step that may change something.</Box>}
-      {listRunbookSteps(definition)
-        .map((step, index) => ({ step, number: index + 1 }))
-        .filter(({ number }) => required.includes(number))
-        .map(({ step, number }) => (
-          <div key={number}>
-            <Checkbox
-              checked={confirmedSteps.includes(number)}
-              onChange={({ detail }) =>
-                setConfirmedSteps(
-                  detail.checked ? [...confirmedSteps, number] : confirmedSteps.filter((other) => other !== number),
-                )
-              }
-            >
-              <InlineText text={`${number}. ${step.name}`} />
-            </Checkbox>
-            <TextBlock text={describeRunbookStep(step)} label={`Step ${number} to confirm`} />
-          </div>
-        ))}
-    </FormDialog>
   );
 }

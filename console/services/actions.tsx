@@ -7,12 +7,13 @@ import { ApiError, api, toApiError } from '../api/client.ts';
 import { useRefreshManifests } from '../api/services.ts';
 import { canApprove, isOwner, useCurrentUser } from '../app/session.ts';
 import {
-  confirm,
+  confirmRemoval,
   type DialogForm,
   EditDialog,
   type Field,
   FormDialog,
   type FormValues,
+  type Removal,
 } from '../components/form-dialog.tsx';
 import { useDialog } from '../forms/dialog-host.tsx';
 import { useSubmit } from '../forms/use-submit.ts';
@@ -117,11 +118,21 @@ export function DeleteButton({ manifest }: { manifest: string }): ReactNode {
   const [, navigate] = useLocation();
   const refresh = useRefreshManifests();
   if (!isOwner(useCurrentUser())) return null;
-  const remove = async () => {
-    await api.call('delete-manifest', { params: { manifest } });
-    navigate('/services');
-    await refresh();
-  };
-  const warning = `This deletes the reports of ${manifest} and resolves its alerts, even if services are still failing.`;
-  return <Button onClick={() => openDialog(confirm('Delete manifest', warning, remove))}>Delete</Button>;
+  async function load(): Promise<Removal> {
+    const params = { manifest };
+    const { body, etag } = await api.callWithEtag('get-manifest', { params });
+    return {
+      version: etag,
+      lines: [
+        `${manifest} probes ${body.manifest.services.map(({ name }) => name).join(', ')}.`,
+        'This deletes its reports and resolves its alerts, even if services are still failing.',
+      ],
+      async submit() {
+        await api.call('delete-manifest', { params, ifMatch: etag });
+        navigate('/services');
+        await refresh();
+      },
+    };
+  }
+  return <Button onClick={() => openDialog(confirmRemoval('Delete manifest', load))}>Delete</Button>;
 }

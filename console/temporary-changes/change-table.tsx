@@ -8,25 +8,34 @@ import { describeEnd, describeFields, describeReason } from '../../src/views/rem
 import { api } from '../api/client.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import type { TableHeading } from '../components/data-table.tsx';
-import { confirm, type Field } from '../components/form-dialog.tsx';
+import { confirm, type DialogForm, EditDialog, type Field } from '../components/form-dialog.tsx';
 import { type Dialogs, ResourceTable } from '../components/resource-table.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import type { QueryState } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
-import { timeField } from '../components/time-fields.tsx';
+import { timeField, timeZoneField } from '../components/time-fields.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
-import { timeZone } from '../view-models/format.ts';
 
 const note: Field = { name: 'note', label: 'Note' };
 
 function listDialogs(change: TemporaryChange, navigate: (path: string) => void): Dialogs {
-  const { id, incident, proposal, title, owner, isUndoable, deployer } = change;
+  const { id, incident, proposal, title, isUndoable, deployer } = change;
   const send = (body: TemporaryChangeCommand) =>
     api.call('run-temporary-change-command', { params: { incident, change: id }, body });
   const undo = async (reason: string | undefined) => {
     await api.call('request-plan', { params: { incident }, body: { type: 'undo', id: proposal, reason } });
     navigate(`/incidents/${incident}`);
   };
+  async function loadOwner(): Promise<DialogForm> {
+    const { temporaryChanges } = await api.call('get-incident', { params: { incident } });
+    const owner = temporaryChanges?.find((other) => other.id === id)?.owner;
+    return {
+      version: owner,
+      fields: [{ name: 'user', label: 'User ID', initial: owner, required: true }],
+      submit: ({ user = '' }) => send({ command: 'assign', user, base: owner ?? null }),
+      children: <InlineText text={`The owner of "${title}" gets its reminders.`} maxLength={1000} />,
+    };
+  }
   return {
     Undo:
       isUndoable &&
@@ -53,21 +62,10 @@ function listDialogs(change: TemporaryChange, navigate: (path: string) => void):
     Postpone: confirm(
       'Postpone the reminder',
       `"${title}" stays on the list.`,
-      ({ until = '' }) => send({ command: 'postpone', until: parseTypedTime(until, timeZone) }),
-      [
-        {
-          ...timeField('until', 'Next reminder'),
-          description: `In ${timeZone}.`,
-          required: true,
-        },
-      ],
+      ({ until = '', timeZone = 'UTC' }) => send({ command: 'postpone', until: parseTypedTime(until, timeZone) }),
+      ({ timeZone }) => [{ ...timeField('until', 'Next reminder', timeZone), required: true }, timeZoneField()],
     ),
-    Assign: confirm(
-      'Assign the change',
-      `The owner of "${title}" gets its reminders.`,
-      ({ user = '' }) => send({ command: 'assign', user }),
-      [{ name: 'user', label: 'User ID', initial: owner, required: true }],
-    ),
+    Assign: (onClose) => <EditDialog title="Assign the change" load={loadOwner} onClose={onClose} />,
   };
 }
 

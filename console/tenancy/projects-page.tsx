@@ -7,11 +7,13 @@ import { useProjects, useTenants } from '../api/tenancy.ts';
 import { isOwner, useCurrentUser } from '../app/session.ts';
 import {
   confirm,
+  confirmRemoval,
   type DialogForm,
   EditDialog,
   type Field,
   FormDialog,
   type FormValues,
+  type Removal,
   splitList,
 } from '../components/form-dialog.tsx';
 import { ResourceTable } from '../components/resource-table.tsx';
@@ -73,6 +75,16 @@ async function loadProjectForm(project: string): Promise<DialogForm> {
   };
 }
 
+async function loadProjectRemoval(project: string): Promise<Removal> {
+  const params = { project };
+  const { body, etag } = await api.callWithEtag('get-project', { params });
+  return {
+    version: etag,
+    lines: [[project, body.description].filter(Boolean).join(': '), 'Its incidents and documents are kept.'],
+    submit: () => api.call('delete-project', { params, ifMatch: etag }),
+  };
+}
+
 async function loadTenantForm(tenant: string): Promise<DialogForm> {
   const params = { tenant };
   const { body, etag } = await api.callWithEtag('get-tenant', { params });
@@ -127,11 +139,7 @@ export function ProjectsPage(): ReactNode {
             ((onClose) => (
               <EditDialog title={`Update ${project}`} load={() => loadProjectForm(project)} onClose={onClose} />
             )),
-          Delete:
-            canEdit &&
-            confirm('Delete project', `The incidents and documents of ${project} are kept.`, () =>
-              api.call('delete-project', { params: { project } }),
-            ),
+          Delete: canEdit && confirmRemoval('Delete project', () => loadProjectRemoval(project)),
         })}
       />
       {canEdit && <Tenants />}

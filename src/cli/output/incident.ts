@@ -2,6 +2,7 @@ import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import { getRollbackId } from '../../contracts/remediation/verification.ts';
 import { explainGuess } from '../../shared/alerts/mappings.ts';
+import { describeSilences } from '../../views/alerts/suppression.ts';
 import { toApprovalDetails } from '../../views/api/approvals.ts';
 import { formatCommitRange } from '../../views/changes/commits.ts';
 import { summarizeChanges } from '../../views/changes/sentence.ts';
@@ -89,7 +90,7 @@ const formatFullCommand = ({ incident }: IncidentDetails, commandPrefix: string)
   `${commandPrefix} incidents show ${shortenIncidentId(incident.id)} --verbose`;
 
 function listIncidentHeaderBlocks(
-  { incident, overview, alerts }: IncidentDetails,
+  { incident, overview, alerts, silences }: IncidentDetails,
   plan: CurrentPlan | undefined,
   options: FormatOptions,
 ): Block[] {
@@ -110,6 +111,7 @@ function listIncidentHeaderBlocks(
     ...listTitleBlocks(header.title, context, options),
     { name: 'Status', lines: [`   ${status}`] },
     ...toBlocks('Assignee', describeAssignee(incident), options),
+    ...toBlocks('Silenced', describeSilences({ silences, alerts }), options),
     ...listHeaderBlocks(header, options),
     ...toBlocks('Note', guess ? [explainGuess(guess, incident.webhook)] : [], options),
   ];

@@ -37,6 +37,7 @@ export const evidenceSourceRoutes = defineRoutes('evidence-sources', ['clock', '
     endpoint: 'DELETE /api/v1/evidence-sources/:source',
     summary: 'Delete an evidence source and its credential',
     access: { role: 'owner' },
+    ifMatch: 'optional',
     response: StoredSource,
     errors: ['NotFound'],
   },

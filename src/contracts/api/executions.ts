@@ -12,6 +12,7 @@ const IncidentId = z.string().regex(/^\w{1,64}$/, 'must be an incident ID');
 /** Starts the active version of a runbook. Policy and approval apply as for any plan. */
 export const StartExecutionRequest = z.strictObject({
   runbook: RunbookName,
+  version: z.int().min(1).optional().describe('The active version that was read. No other version is run'),
   params: z.record(z.string().max(63), z.union([z.string().max(1000), z.number(), z.boolean()])).default({}),
   /** Runs it for this incident and withdraws its pending plans. By default, an incident is opened. */
   incident: IncidentId.optional(),
@@ -81,7 +82,7 @@ export const executionRoutes = defineRoutes('executions', ['inventory', 'clock',
     idempotency: 'response',
     response: StartExecutionResponse,
     statuses: [202],
-    errors: ['NotFound', 'Conflict', 'Unprocessable'],
+    errors: ['NotFound', 'Conflict', 'Unprocessable', 'PreconditionFailed'],
   },
   'list-executions': {
     endpoint: 'GET /api/v1/executions',

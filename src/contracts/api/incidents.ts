@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { Alert } from '../alerts/alert.ts';
+import { Silence } from '../alerts/suppression.ts';
 import { ChangeReport } from '../changes/report.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { AuditEntry, SignedHead } from '../incidents/audit-log.ts';
@@ -109,6 +110,10 @@ export const IncidentDetails = z.strictObject({
   controls: z.array(Control).optional(),
   /** At most 1,000, preferring those that are firing. `incident.alerts` is the total. */
   alerts: z.array(AlertView),
+  /** The silences that apply now, each with the number of these alerts that it matches. */
+  silences: z
+    .array(Silence.omit({ match: true, except: true, startsAt: true }).partial({ comment: true }).extend({ alerts: count }))
+    .optional(),
   evidence: z.array(EvidenceRecord),
   findings: z.array(FindingRecord),
   /** What changed before the last diagnosis. Absent if changes were not read, which does not mean that there were none. */

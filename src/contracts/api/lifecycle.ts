@@ -41,7 +41,11 @@ export type IncidentQuery = z.infer<typeof IncidentQuery>;
 /** An operation that a user performs on an incident. */
 export const IncidentCommand = z.discriminatedUnion('command', [
   z.strictObject({ command: z.literal('acknowledge') }),
-  z.strictObject({ command: z.literal('assign'), user: Id.nullable() }),
+  z.strictObject({
+    command: z.literal('assign'),
+    user: Id.nullable(),
+    base: Id.nullable().optional().describe('The assignee that was read. The request is refused once that differs'),
+  }),
   z.strictObject({ command: z.literal('comment'), text: Note }),
   z.strictObject({ command: z.literal('close'), reason: Note.max(500).optional() }),
   z.strictObject({ command: z.literal('report_fix'), note: Note.max(maxFixNoteLength) }),
@@ -130,7 +134,7 @@ export const lifecycleRoutes = defineRoutes('lifecycle', ['clock', 'ids', 'store
     body: IncidentCommand,
     idempotency: 'response',
     response: IncidentView,
-    errors: ['NotFound', 'Conflict'],
+    errors: ['NotFound', 'Conflict', 'PreconditionFailed'],
   },
   'erase-incident': {
     endpoint: 'POST /api/v1/incidents/:incident/erase',

@@ -70,11 +70,16 @@ export type SavedRunbook = z.infer<typeof SavedRunbook>;
 nameSchema({ SavedRunbook }, 'The version that has the saved source.');
 
 /** The version is required, so that one saved during the review is not activated unseen. */
-const ActivateRunbookRequest = z.strictObject({
+export const ActivateRunbookRequest = z.strictObject({
   version: z.int().min(1),
   /** The numbers of the steps that the reviewer has confirmed. */
   confirmedSteps: Positions.optional(),
+  base: z
+    .strictObject({ activeVersion: z.int().min(1).nullable(), archived: z.boolean() })
+    .optional()
+    .describe('The state of the runbook that was read. The request is refused once that differs'),
 });
+export type ActivateRunbookRequest = z.infer<typeof ActivateRunbookRequest>;
 nameSchema({ ActivateRunbookRequest }, 'The version to activate.');
 
 /** With a name, a new runbook is drafted even if a similar one exists. */
@@ -138,7 +143,7 @@ export const runbookRoutes = defineRoutes('runbooks', ['clock', 'store', 'settin
     maxBodyBytes: 256 * 1024,
     idempotency: 'response',
     response: Runbook,
-    errors: ['NotFound', 'Unprocessable'],
+    errors: ['NotFound', 'Unprocessable', 'PreconditionFailed'],
   },
   'share-runbook': {
     endpoint: 'POST /api/v1/runbooks/:runbook/share',

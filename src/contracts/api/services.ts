@@ -118,6 +118,7 @@ export const serviceRoutes = defineRoutes(
       endpoint: 'DELETE /api/v1/service-manifests/:manifest',
       summary: 'Delete a service manifest and its reports, and resolve its alerts',
       access: { role: 'owner', scope: 'services' },
+      ifMatch: 'optional',
       response: StoredManifest,
       errors: ['NotFound'],
     },

@@ -8,7 +8,11 @@ const UserId = z.string().regex(/^[!-~]{1,256}$/, 'must be an ID');
 const note = z.string().trim().min(1).max(500).optional();
 
 export const TemporaryChangeCommand = z.discriminatedUnion('command', [
-  z.strictObject({ command: z.literal('assign'), user: UserId }),
+  z.strictObject({
+    command: z.literal('assign'),
+    user: UserId,
+    base: UserId.nullable().optional().describe('The owner that was read. The request is refused once that differs'),
+  }),
   z.strictObject({ command: z.literal('postpone'), until: z.iso.datetime({ offset: true }) }),
   z.strictObject({ command: z.literal('accept'), note }),
   z.strictObject({ command: z.literal('report_undo'), note }),
@@ -43,6 +47,6 @@ export const temporaryChangeRoutes = defineRoutes('temporary-changes', ['clock',
     body: TemporaryChangeCommand,
     idempotency: 'response',
     response: TemporaryChange,
-    errors: ['NotFound', 'Conflict'],
+    errors: ['NotFound', 'Conflict', 'PreconditionFailed'],
   },
 });

@@ -119,6 +119,7 @@ export const projectRoutes = defineRoutes('projects', ['clock', 'store', 'invent
     endpoint: 'DELETE /api/v1/projects/:project',
     summary: 'Delete a project that owns no scopes or connections',
     access: { role: 'owner' },
+    ifMatch: 'optional',
     response: Project,
     errors: ['NotFound', 'Conflict'],
   },

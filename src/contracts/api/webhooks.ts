@@ -200,6 +200,7 @@ export const webhookRoutes = defineRoutes(
       summary: 'Remove a webhook and delete its secret',
       access: { role: 'owner' },
       isUrgent: true,
+      ifMatch: 'optional',
       response: WebhookView,
       errors: ['NotFound'],
     },

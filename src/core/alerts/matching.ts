@@ -7,6 +7,13 @@ import { compilePattern, estimatePatternCost } from '../platform/common/patterns
 /** An alert, with how it arrived. */
 export type ReceivedAlert = Pick<SuppressedAlert, 'alert' | 'cluster'> & { webhook?: string | undefined };
 
+/** Adds to an alert the webhook through which it came, and the cluster that it names. */
+export const toReceived = (alert: ReceivedAlert['alert'], webhook: string): ReceivedAlert => ({
+  alert,
+  webhook,
+  cluster: alert.cluster ?? alert.unknownCluster,
+});
+
 /** Whether an alert matches, and is not among the exceptions. */
 export const isSelected = ({ match, except = [] }: Selection, candidate: ReceivedAlert): boolean =>
   matchesSelector(match, candidate) && !except.some((selector) => matchesSelector(selector, candidate));

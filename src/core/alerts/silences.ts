@@ -25,6 +25,10 @@ const loadSilences = (store: Store, tenant: string) =>
 
 const hasEnded = ({ endsAt }: Silence, now: Instant): boolean => endsAt <= now;
 
+/** Whether a silence that has not ended applies now. */
+export const isInEffect = ({ startsAt, weekly }: Silence, now: Instant): boolean =>
+  startsAt <= now && (!weekly || getEarliestRunTime([weekly], now) === now);
+
 /** Lists the active and scheduled silences, oldest first. */
 export async function listSilences(store: Store, tenant: string, now: Instant): Promise<Silence[]> {
   const stored = (await loadSilences(store, tenant)).map(({ value }) => value);

@@ -2,7 +2,6 @@ import { type Alert, sendsResolveEvent } from '../../contracts/alerts/alert.ts';
 import type { Selection, Silence, SuppressedAlert, SuppressionSettings } from '../../contracts/alerts/suppression.ts';
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
-import { getEarliestRunTime } from '../platform/common/maintenance-window.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { commit } from '../platform/store/commit.ts';
@@ -12,8 +11,8 @@ import { deleteItem, schemas, upsertItem } from '../platform/store/schemas.ts';
 import { findOtherAccount } from './accounts.ts';
 import { getRecheckTime } from './alarms/suppression.ts';
 import { type AlertDelivery, type IncomingAlert, takeAlertBatch } from './incoming.ts';
-import { isSelected, type ReceivedAlert } from './matching.ts';
-import { listSilences } from './silences.ts';
+import { isSelected, type ReceivedAlert, toReceived } from './matching.ts';
+import { isInEffect, listSilences } from './silences.ts';
 
 /** How long a suppressed alert stays listed after it was last seen. */
 const retentionSeconds = 7 * 86_400;
@@ -51,9 +50,7 @@ export function findSuppression(
   if (account) return { kind: 'account', reason: `About AWS account ${account}, which this deployment does not cover` };
   const filter = rules.filters.find(applies);
   if (filter) return { kind: 'filter', reason: filter.name };
-  const isActive = ({ startsAt, weekly }: Silence) =>
-    startsAt <= now && (!weekly || getEarliestRunTime([weekly], now) === now);
-  const silence = rules.silences.find((item) => applies(item) && isActive(item));
+  const silence = rules.silences.find((item) => applies(item) && isInEffect(item, now));
   return silence && { kind: 'silence', reason: `Silenced by ${silence.createdBy}: ${silence.comment}` };
 }
 
@@ -75,10 +72,9 @@ export async function suppressAlerts(
   if (input.user !== undefined) return incoming;
   const { tenant, webhook, receivedAt } = input.delivery;
   const rules = { ...(await loadSuppressionRules(ports, tenant, receivedAt)), coverage: input.coverage };
-  const classified = incoming.map((item): Classified => {
-    const candidate = { alert: item.alert, webhook, cluster: item.alert.cluster ?? item.alert.unknownCluster };
-    return { ...item, suppression: findSuppression(rules, candidate, receivedAt) };
-  });
+  const classified = incoming.map(
+    (item): Classified => ({ ...item, suppression: findSuppression(rules, toReceived(item.alert, webhook), receivedAt) }),
+  );
   for (const item of classified)
     if (item.alert.alarm && item.alert.status === 'firing')
       item.suppression ??= await input.findAlarmSuppression?.(item.alert.alarm);

@@ -23,7 +23,10 @@ export interface Roster {
   hasSelfSignIn: boolean;
 }
 
-type QuorumTerms = Pick<Ballot, 'requiredApprovals' | 'openedAt' | 'onlyApprover'>;
+type QuorumTerms = Pick<Ballot, 'requiredApprovals' | 'openedAt' | 'onlyApprover'> & {
+  /** The number of approvals below which a lower setting cannot take the request. The default is `requiredApprovals`. */
+  minApprovals?: number;
+};
 
 /**
  * Reads the users from an index, and the newest approvers from their records, because on AWS the index can lag behind.
@@ -164,8 +167,10 @@ function suggestRemedy(
     'turn on single-approver mode under Settings > Approval rules, or with `mendgate config set workflow singleApprover=true`';
   if (only !== undefined && only === terms.onlyApprover) return `To approve it alone, ${turnOn}.`;
   const again = proposal.submission ? 'reject this plan and submit it again' : 'investigate the incident again';
+  const lower = describeLowering([proposal.plan.action.risk], available);
+  if (available >= (terms.minApprovals ?? terms.requiredApprovals)) return `To approve it, ${lower}.`;
   if (only === undefined && available > 0)
-    return `To approve it now, ${describeLowering([proposal.plan.action.risk], available)}. Then ${again}. To keep the number, add approvers who sign in by email or single sign-on instead.`;
+    return `Either add approvers who sign in by email or single sign-on, or ${lower}. Neither applies to this request, so then ${again}.`;
   if (only === undefined)
     return `Add approvers who sign in by email or single sign-on, then ${again}. An approver who is added later, or who uses a sign-in link, counts as the owner who gave them access.`;
   return `There were other approvers when it was proposed. To approve it alone, ${isSingleApproverOn ? again : `${turnOn}, ${again}`}.`;

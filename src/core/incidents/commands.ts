@@ -16,7 +16,7 @@ import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { queueAnnouncement } from '../platform/store/outbox.ts';
 import { loadItem, loadItems } from '../platform/store/read.ts';
 import { type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
-import { assertVersion } from '../platform/store/versions.ts';
+import { assertBase } from '../platform/store/versions.ts';
 import { buildEscalation, updateEscalationMarker } from './escalation.ts';
 import {
   buildClosing,
@@ -51,7 +51,7 @@ export async function buildCommand(
     case 'acknowledge':
       return acknowledge(stored, origin);
     case 'assign':
-      return assign(store, stored, command.user ?? undefined, origin);
+      return assign(store, stored, command, origin);
     case 'comment':
       return addComment(stored, cleanText(command.text), origin);
     case 'close': {
@@ -94,11 +94,13 @@ function acknowledge(stored: Stored<Incident>, origin: Origin): Transition {
 async function assign(
   store: Store,
   stored: Stored<Incident>,
-  assignee: string | undefined,
+  command: Extract<IncidentCommand, { command: 'assign' }>,
   origin: Origin,
 ): Promise<Transition> {
-  const { tenant, id } = stored.value;
-  if (assignee === stored.value.assignee) return combine();
+  const { tenant, id, assignee: value = null } = stored.value;
+  if (command.user === value) return combine();
+  await assertBase(store, command.base, { tenant, incident: id, type: 'the assignee of incident', name: id, value });
+  const assignee = command.user ?? undefined;
   const writes = [buildUpdate(stored, { assignee }, origin)];
   if (assignee !== undefined) {
     const user = await loadItem(store, schemas.user, keys.user(tenant, assignee));
@@ -168,8 +170,8 @@ export async function buildTriageFeedback(
       `incident ${id} has not been triaged`,
       'Wait for the triage, or close the incident.',
     );
-  const record = { tenant, incident: id, type: 'the triage of incident', name: id, etag: hashJson(before) } as const;
-  await assertVersion(store, { ifMatch: feedback.base && hashJson(feedback.base) }, record);
+  const record = { tenant, incident: id, name: id, value: before };
+  await assertBase(store, feedback.base, { ...record, type: 'the triage of incident' });
   const edit = cleanCorrection(feedback.triage);
   const after = { ...before, ...edit };
   const corrected = withChanges(stored, { triage: after, correction: { ...stored.value.correction, ...edit } });

@@ -73,7 +73,7 @@ async function assessRequest(ports: ViewPorts, subject: Subject, { viewer, roste
   const quorum = await assessQuorum(
     store,
     roster ?? (await loadRoster(store, request.tenant, site)),
-    counted,
+    { ...counted, minApprovals: toBallot(request).requiredApprovals },
     proposal,
   );
   const hold =

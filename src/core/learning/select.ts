@@ -25,14 +25,20 @@ export async function selectBestPlan(ports: SelectionPorts, options: SelectOptio
   const { incident, finding, isSimulated, chosen } = options;
   const problem = toProblem({ ...incident, isSimulated }, finding.analysis.cause.id, finding.analysis.object);
   const blamed = listBlamed(finding.analysis);
-  const history = await loadHistory(ports, problem, { ...options, blamed });
+  // An approver who enters the values of a fix asks for it, whether or not it has been rejected.
+  const asked = (chosen?.inputs ?? chosen?.inputError) === undefined ? undefined : chosen?.action;
+  const loaded = await loadHistory(ports, problem, { ...options, blamed });
+  const history = {
+    ...loaded,
+    earlier: loaded.earlier.filter(({ decision, fix }) => decision !== 'rejected' || fix.call.id !== asked),
+  };
   const isFromRules = getOrigin(finding.analysis) === 'rules';
   const canRecall = isFromRules && chosen?.inputs === undefined;
   // The history is kept by object, but a model can attach the same change to a finding on another one.
   const earlier = isFromRules && !options.isFollowUp ? [] : await listSpentFixes(ports.store, incident);
   // Unless this investigation follows the refusal at once, a user may have removed its reason.
   const tried = earlier.filter(({ result }) => options.isFollowUp || result !== 'refused');
-  const rejected = (await loadRejectedFixes(ports.store, incident)).flatMap(toSpentFixes);
+  const rejected = (await loadRejectedFixes(ports.store, incident)).flatMap(toSpentFixes).filter(({ plan }) => plan.action.id !== asked);
   const spent = [...tried, ...rejected];
   const sendLogs = await maySendLogs(ports.settings, incident.tenant);
   const findObstacle = (plan: Plan) =>

@@ -21,7 +21,7 @@ import {
   requireIncident,
 } from '../incidents/transitions.ts';
 import { resolveParameters } from '../planning/runbooks/parameters.ts';
-import { loadActiveVersion } from '../planning/runbooks/store.ts';
+import { loadActiveVersion, requireRunbook } from '../planning/runbooks/store.ts';
 import { assertTenantCluster } from '../platform/access/tenancy/clusters.ts';
 import { authorizeTarget, selectProject } from '../platform/access/tenancy/projects.ts';
 import type { Store } from '../platform/ports/storage.ts';
@@ -38,13 +38,13 @@ export const executionHandlers = defineHandlers('executions', {
     const { tenant, id: by } = user;
     if (body.cluster !== undefined) await assertTenantCluster({ store, inventory }, tenant, body.cluster);
     const { name, title } = await checkRequest(store, getCallerScope(user), body);
-    const { cluster, params } = body;
+    const { cluster, params, version } = body;
     const incident = body.incident === undefined ? ids.next() : await resolveIncidentId(store, user, body.incident);
     const project = body.incident === undefined ? await resolveProject(store, user, body) : undefined;
     const at = clock.now();
     const origin: Origin = { at, actor: { kind: 'user', id: by } };
     const reason = `${by} requested ${body.dryRun ? 'a dry run of ' : ''}runbook ${name}`;
-    const input = { runbook: { name, params, by, ...(body.dryRun && { isDryRun: true }) } };
+    const input = { runbook: { name, params, by, ...(version && { version }), ...(body.dryRun && { isDryRun: true }) } };
     await commit(store, { tenant, incident }, async () => {
       if (body.incident !== undefined) {
         const stored = await requireIncident(store, { tenant, incident });
@@ -138,7 +138,7 @@ const resolveProject = (store: Store, caller: User, { cluster, project }: StartE
 async function checkRequest(
   store: Store,
   scope: AccessScope,
-  { runbook, params, incident, cluster, dryRun }: StartExecutionRequest,
+  { runbook, version, params, incident, cluster, dryRun }: StartExecutionRequest,
 ): Promise<RunbookDefinition> {
   if (dryRun && incident !== undefined)
     throw new MendgateError(
@@ -146,14 +146,22 @@ async function checkRequest(
       'a dry run cannot use an incident, because that would withdraw its pending plans',
       'Give the parameters instead.',
     );
-  await requireItem(store, schemas.runbook, keys.runbook(scope.tenant, runbook), `runbook ${runbook}`);
-  const definition = (await loadActiveVersion(store, scope, runbook))?.definition;
-  if (definition === undefined)
+  const { value } = await requireRunbook(store, scope.tenant, runbook);
+  const active = await loadActiveVersion(store, scope, runbook);
+  if (active === undefined)
     throw new MendgateError(
       'Conflict',
       `runbook ${runbook} is not active`,
       `Review it, then run \`mendgate runbooks activate ${runbook}\`.`,
     );
+  if (version !== undefined && version !== active.version)
+    throw new MendgateError(
+      'PreconditionFailed',
+      `version ${active.version} of runbook ${runbook} is active, and not version ${version}`,
+      'Nothing was started. Review the active version, and run it if it fits.',
+      { reason: 'changed', name: runbook, changedBy: value.active?.by },
+    );
+  const { definition } = active;
   const missing = resolveParameters(definition.parameters, params, {}).missing.map(({ name }) => `parameter ${name}`);
   if (cluster === undefined && definition.steps.some(({ uses }) => uses !== undefined)) missing.push('a cluster');
   if (incident === undefined && missing.length > 0)

@@ -8,6 +8,7 @@ import { readEvidencePage } from '../incidents/evidence-viewer/read-page.ts';
 import { exportSnapshot } from '../incidents/evidence-viewer/snapshot.ts';
 import { listIncidents } from '../incidents/list.ts';
 import { loadSubmissionStatus } from '../incidents/proposals/submissions/status.ts';
+import { listIncidentSilences } from '../incidents/silence-matches.ts';
 import { loadIncidentState } from '../incidents/state.ts';
 import { recordChange } from '../platform/store/audit/record-change.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
@@ -29,7 +30,8 @@ export const incidentHandlers = defineHandlers('incidents', {
       const { operations } = details;
       return proposal ? toApprovalDetails(request, proposal, details.incident, { operations, viewer: user.id }) : [];
     });
-    return ok(omitObjectedCommands(details, requests), { etag: `"${head.rev}"` });
+    const silences = await listIncidentSilences(store, details, user, ports.clock.now());
+    return ok({ ...omitObjectedCommands(details, requests), ...(silences.length > 0 && { silences }) }, { etag: `"${head.rev}"` });
   },
   'get-incident-approvals': async ({ store }, { user, params }) => {
     const { tenant } = user;

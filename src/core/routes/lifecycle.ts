@@ -11,7 +11,7 @@ import { buildStopRequest } from '../incidents/controls/stop-verification.ts';
 import { mergeIncidents } from '../incidents/merge.ts';
 import { buildFixReport } from '../incidents/reported-fixes/report.ts';
 import { requestErasure } from '../incidents/retention/erase.ts';
-import { previewSilence } from '../incidents/silence-preview.ts';
+import { previewSilence } from '../incidents/silence-matches.ts';
 import { splitIncident } from '../incidents/split.ts';
 import { type Origin, refuseIfErased, requireIncident, type Transition } from '../incidents/transitions.ts';
 import { commit } from '../platform/store/commit.ts';

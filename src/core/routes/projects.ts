@@ -36,7 +36,10 @@ export const projectHandlers = defineHandlers('projects', {
   },
   'delete-project': async (ports, request) => {
     const project = await requireProject(ports.store, request);
-    await changeProject(ports, request.user, project.id, ({ id, scopes, connections } = project) => {
+    await changeProject(ports, request.user, project.id, async (current) => {
+      const { id, scopes, connections } = current ?? project;
+      const record = { tenant: request.user.tenant, name: id, etag: toEtag(current) };
+      await assertVersion(ports.store, request.precondition, { ...record, type: 'project' });
       if (scopes.length + connections.length === 0) return undefined;
       const hint = 'Remove them first. All projects can read through a connection that has no project.';
       throw new MendgateError('Conflict', `project ${id} still owns scopes or connections`, hint);

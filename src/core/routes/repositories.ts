@@ -16,8 +16,8 @@ export const repositoryHandlers = defineHandlers('repositories', {
     await connectRepository(ports, user, params.repository, body, precondition);
     return okWithEtag(await requireRepository(ports.store, user.tenant, params.repository));
   },
-  'disconnect-repository': async (ports, { user, params }) =>
-    ok(await disconnectRepository(ports, user, params.repository)),
+  'disconnect-repository': async (ports, { user, params, precondition }) =>
+    ok(await disconnectRepository(ports, user, params.repository, precondition)),
 });
 
 /** The handler that tests a connected repository. */

@@ -24,13 +24,10 @@ export const serviceHandlers = defineHandlers('services', {
     okWithEtag(await saveManifest(ports, user, body, precondition)),
   'get-manifest': async ({ store }, { user, params }) =>
     okWithEtag(await requireManifest(store, { tenant: user.tenant, manifest: params.manifest })),
-  'delete-manifest': async (ports, request) => {
-    const { ref, stored } = await findManifest(ports, request);
-    await deleteManifest(ports, request.user, ref.manifest);
-    return ok(stored);
-  },
+  'delete-manifest': async (ports, { user, params, precondition }) =>
+    ok(await deleteManifest(ports, user, params.manifest, precondition)),
   'start-probe-run': async (ports, request) => {
-    const { ref } = await findManifest(ports, request);
+    const ref = await findManifest(ports, request);
     const run = await requestRun(ports, ref, request.user.id);
     await recordChange(ports, request.user, 'probe_run_requested', run.id, { manifest: run.manifest });
     return accepted(run);
@@ -43,7 +40,7 @@ export const serviceHandlers = defineHandlers('services', {
   },
   'list-probe-runs': async (ports, request) => {
     const { limit, cursor } = request.query;
-    const { ref } = await findManifest(ports, request);
+    const ref = await findManifest(ports, request);
     const { runs, hasMore } = await listRuns(ports.store, ref, {
       limit,
       newestFirst: true,
@@ -77,14 +74,15 @@ const accepted = (run: ProbeRunRecord) => ({
 
 async function findManifest({ store }: RoutePorts<'services'>, request: UserRequest<'manifest'>) {
   const ref = { tenant: request.user.tenant, manifest: request.params.manifest };
-  return { ref, stored: (await requireManifest(store, ref)).value };
+  await requireManifest(store, ref);
+  return ref;
 }
 
 async function findRun(
   ports: RoutePorts<'services'>,
   request: UserRequest<'manifest' | 'run'>,
 ): Promise<ProbeRunRecord> {
-  const { ref } = await findManifest(ports, request);
+  const ref = await findManifest(ports, request);
   const run = request.params.run;
   const stored = await loadRun(ports.store, { ...ref, run });
   if (stored === undefined)

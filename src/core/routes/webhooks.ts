@@ -79,5 +79,5 @@ export const webhookHandlers = defineHandlers('webhooks', {
   'set-webhook-status': async (ports, request) =>
     ok(await setWebhookStatus(ports, { ...toChange(request), status: request.body.disabled ? 'disabled' : undefined })),
   'remove-webhook': async (ports, request) =>
-    ok(await setWebhookStatus(ports, { ...toChange(request), status: 'removed' })),
+    ok(await setWebhookStatus(ports, { ...toChange(request), status: 'removed', precondition: request.precondition })),
 });

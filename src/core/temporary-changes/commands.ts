@@ -11,6 +11,7 @@ import { commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
 import { requireItem } from '../platform/store/read.ts';
 import { type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
+import { assertBase } from '../platform/store/versions.ts';
 import { buildEnd, buildEntry, type Origin, type TemporaryRef, type Update } from './records.ts';
 import { canOwn, queueReminder } from './reminders.ts';
 
@@ -45,7 +46,7 @@ async function buildCommand(
   command: TemporaryChangeCommand,
   origin: Origin,
 ): Promise<Update> {
-  if (command.command === 'assign') return assign(store, stored, command.user, origin);
+  if (command.command === 'assign') return assign(store, stored, command, origin);
   if (command.command === 'postpone') return postpone(stored, toInstant(Date.parse(command.until)), origin);
   const { isUndoable, incident, proposal } = stored.value;
   if (command.command === 'report_undo' && isUndoable)
@@ -59,9 +60,11 @@ async function buildCommand(
   return buildEnd(stored, { type, by: origin.actor.id, note }, origin);
 }
 
-async function assign(store: Store, stored: Stored<TemporaryChange>, owner: string, origin: Origin): Promise<Update> {
+async function assign(store: Store, stored: Stored<TemporaryChange>, { user: owner, base }: Extract<TemporaryChangeCommand, { command: 'assign' }>, origin: Origin): Promise<Update> {
   const change = stored.value;
-  if (owner === change.owner) return { writes: [], log: [] };
+  const { tenant, incident, id: name, owner: value = null } = change;
+  if (owner === value) return { writes: [], log: [] };
+  await assertBase(store, base, { tenant, incident, type: 'the owner of temporary change', name, value });
   if (!(await canOwn(store, change, owner)))
     throw new MendgateError(
       'InvalidInput',

@@ -93,7 +93,7 @@ export const describeStart = ({ hold, schedule }: PlanContext): Entry[] =>
 function describeRefusals({ blocker, refusals = {} }: PlanContext): Entry[] {
   const label = refusals.approved ? 'You cannot approve' : 'Not possible now';
   return [
-    ...toEntries('Approval is blocked', blocker, { level: 'error' }),
+    ...toEntries('Approval is blocked', blocker, { level: 'error', hasCode: true }),
     ...toEntries(label, [...new Set(Object.values(refusals))], { level: 'info' }),
   ];
 }

@@ -30,6 +30,8 @@ export interface Entry {
   remark?: { at: Instant };
   /** Set if a decision does not depend on reading all of it, so that a short message may cut it. */
   isBackground?: true;
+  /** Set on a warning or an error whose backticks mark a command. In any other, they are part of a value. */
+  hasCode?: true;
   /** Set if the lines that start with `> ` are quoted from a log. */
   hasQuotes?: true;
 }

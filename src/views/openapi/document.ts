@@ -28,7 +28,7 @@ const headerParameters = {
   IfMatch: {
     name: 'If-Match',
     in: 'header',
-    description: 'The `ETag` of the version being updated. If omitted, the update is unconditional.',
+    description: 'The `ETag` of the version being updated or deleted. If omitted, the request is unconditional.',
     schema: { type: 'string' },
   },
   IfMatchRequired: {

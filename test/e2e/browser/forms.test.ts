@@ -68,20 +68,25 @@ async function openTabs(server: DemoServer): Promise<Tabs> {
   return tabs;
 }
 
+/** Tries to leave a form, and declines to discard its input. */
+async function declineToLeave({ page, prompts }: MonitoredPage): Promise<void> {
+  Object.assign(prompts, { types: [], answer: 'dismiss' });
+  if (await page.getByRole('dialog').isVisible())
+    await page.getByRole('button', { name: 'Close', exact: true }).press('Escape');
+  else await page.getByRole('link', { name: 'Incidents', exact: true }).first().click();
+  await expect.poll(() => prompts.types).toEqual(['confirm']);
+  prompts.answer = 'accept';
+}
+
 async function checkForm(server: DemoServer, [mine, theirs]: Tabs, form: SavingForm): Promise<void> {
   const other = { ...form, ...form.theirs };
-  await Promise.all([mine, theirs].map(({ page }) => page.goto(server.address + form.page)));
+  await Promise.all([mine.page.goto(server.address + form.page), theirs.page.goto(server.address + other.page)]);
   await Promise.all([fillIn(mine.page, form), fillIn(theirs.page, other)]);
 
-  // The question is declined, so the form must still be there afterwards.
-  Object.assign(mine.prompts, { types: [], answer: 'dismiss' });
-  if (await mine.page.getByRole('dialog').isVisible())
-    await mine.page.getByRole('button', { name: 'Close', exact: true }).press('Escape');
-  else await mine.page.getByRole('link', { name: 'Incidents', exact: true }).first().click();
-  await expect.poll(() => mine.prompts.types).toEqual(['confirm']);
-  mine.prompts.answer = 'accept';
+  if (Object.keys(form.input).length > 0) await declineToLeave(mine);
+  else await button(mine.page, form.submit).click({ trial: true });
 
-  expect(await submitTwice(theirs, other.submit, form.route)).toBeLessThan(300);
+  expect(await submitTwice(theirs, other.submit, other.route)).toBeLessThan(300);
   if (form.route === 'edit-plan') await see(mine.page, 'ada edited the plan');
   const status = await submitTwice(mine, form.submit, form.route);
   if (form.refusal) await see(mine.page, form.refusal);
@@ -111,7 +116,6 @@ test('every form asks before it discards input, submits once and keeps what a se
     );
 
   // A runbook starts once, also if the response is lost and the user tries again.
-  await server.send('POST', '/api/v1/runbooks/check/active', { version: 3 });
   await mine.page.goto(`${server.address}/runbooks/check`);
   await button(mine.page, 'Run').dblclick();
   allowPageErrors(mine.page, failedRequest(0));
@@ -121,7 +125,7 @@ test('every form asks before it discards input, submits once and keeps what a se
   expect(await submitTwice(mine, 'Run runbook', 'start-execution')).toBeLessThan(300);
   await expect
     .poll(() => server.get('/api/v1/executions?runbook=check'), { timeout: 60_000 })
-    .toMatchObject({ items: [{}] });
+    .toMatchObject({ items: [{}, {}] });
 
   await theirs.page.goto(`${server.address}/silences`);
   expect(await submitTwice(theirs, 'Expire', 'expire-silence')).toBe(200);
@@ -141,10 +145,24 @@ test('every form asks before it discards input, submits once and keeps what a se
     await see(mine.page, 'This was removed in the meantime');
   }
 
-  await mine.page.goto(`${server.address}/settings/projects`);
-  await fillIn(mine.page, { open: ['Edit SHOP'], input: { Scopes: 'demo=shop, Pay!' } });
-  await button(mine.page, 'Update SHOP').click();
-  await see(mine.page, 'Scopes (entry 2, namespace): must be a namespace name');
+});
+
+test('a refused value is explained at its field, in the words of the form', async () => {
+  const server = await startDemoServer();
+  const { page } = await browser.open();
+  allowPageErrors(page, failedRequest(400));
+  await signInToConsole(page, server);
+  await page.goto(`${server.address}/settings/projects`);
+  await fillIn(page, { open: ['Create project'], input: { Name: 'SHOP', Scopes: 'demo=shop, Pay!' } });
+  await button(page, 'Create project').click();
+  await see(page, 'Scopes (entry 2, namespace): must be a namespace name');
+  await submitDialog(page, 'Create project', { Scopes: 'demo=shop, pay' });
+
+  await page.goto(`${server.address}/settings/approval-rules`);
+  await fillIn(page, { open: ['Edit operating mode'], input: { 'Times that a fix must have worked': '2.5' } });
+  await button(page, 'Save operating mode').click({ force: true });
+  await see(page, /whole number/);
+  expect(await page.getByRole('dialog').innerText()).not.toContain('expected int');
 });
 
 test('a dialog keeps its intent and its text while the data under it changes', { timeout: 300_000 }, async () => {
@@ -220,7 +238,6 @@ const otherRoutes: readonly RouteId[] = [
   'submit-decision',
   'submit-batch-decision',
   'start-demo',
-  'start-execution',
   'answer-question',
   'select-alternative',
   'put-kill-switch',
@@ -234,7 +251,6 @@ const otherRoutes: readonly RouteId[] = [
   'restore-setting',
   'cancel-execution',
   'draft-runbook',
-  'activate-runbook',
   'start-probe-run',
   'enhance-probe-run',
   'create-session',
@@ -257,7 +273,7 @@ test('the table of forms covers every route with which the console saves a recor
   const forms = listSavingForms({ target: '', prometheus: '', git: { url: '', token, readToken }, incident: '' });
   const uncovered = routes.filter(
     ({ id, method, idempotency, ifMatch }) =>
-      (method === 'PUT' || (method === 'POST' && idempotency !== 'inherent')) &&
+      (method === 'PUT' || ifMatch !== undefined || (method === 'POST' && idempotency !== 'inherent')) &&
       source.includes(`'${id}'`) &&
       !otherRoutes.includes(id) &&
       !forms.some(({ route, theirs }) => route === id && (theirs || ifMatch === undefined)),

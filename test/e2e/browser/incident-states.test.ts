@@ -4,9 +4,11 @@ import type { Page } from 'playwright-core';
 import { expect, test } from 'vitest';
 import { scenarios } from '../../../src/adapters/demo/scenarios.ts';
 import { IncidentDetails } from '../../../src/contracts/api/incidents.ts';
+import { addSeconds, secondsBetween } from '../../../src/contracts/common/time.ts';
 import type { IncidentOverview } from '../../../src/contracts/incidents/overview.ts';
 import { createSignInCode } from '../../../src/core/platform/access/auth/tokens.ts';
 import { describeHeader } from '../../../src/views/incidents/header.ts';
+import { pickTimeZone } from '../../support/browser/times.ts';
 import { startDemoServer, startOutage } from '../../support/server/demo.ts';
 import { type HttpTestServer, startTestServer } from '../../support/server/http.ts';
 import { startWithStopgap } from '../../support/server/temporary-changes.ts';
@@ -241,6 +243,48 @@ test('a mitigation is undone from the page, and the incident is erased', { timeo
   expect(await page.getByRole('main').textContent()).not.toMatch(/campaign|replicas/);
 });
 
+const twoReadings = /occurs twice in Europe\/Berlin.*2026-10-25 00:30 UTC or 2026-10-25 01:30 UTC/;
+
+/** Opens the dialog that approves the demo's plan, and enters a start time that occurs twice. */
+async function enterAmbiguousStart(server: HttpTestServer) {
+  const request = await server.openApprovalRequest();
+  const { page } = await openConsole(server);
+  await page.goto(`${server.address}/incidents/${request.incident}`);
+  await page.getByRole('button', { name: 'Approve' }).click();
+  await page.getByLabel('Run later').check();
+  await pickTimeZone(page, 'Europe/Berlin');
+  await page.getByLabel('Start time').fill('2026-10-25T02:30');
+  await page.getByText(twoReadings).waitFor();
+  const decision = page.waitForResponse(/\/decision$/);
+  return { request, page, decision, approve: page.getByRole('dialog').getByRole('button', { name: 'Approve' }) };
+}
+
+test('a start time that occurs twice is refused until it is given in UTC', async () => {
+  const server = await startTestServer();
+  server.advance(secondsBetween(server.now(), '2026-10-24T22:00:00.000Z'));
+  const { page, decision, approve } = await enterAmbiguousStart(server);
+  await approve.click();
+  await pickTimeZone(page, 'UTC');
+  await page.getByLabel('Start time').fill('2026-10-25T01:30');
+  await approve.click();
+  expect((await decision).request().postDataJSON()).toMatchObject({ runAt: '2026-10-25T01:30:00.000Z' });
+  expect((await decision).status()).toBe(200);
+});
+
+test("a start time that another approver's schedule has hidden is neither sent nor in the way", async () => {
+  const server = await startTestServer();
+  const { value } = await server.ports.settings.read(tenant, 'workflow');
+  await administer(server, 'PUT', '/settings/workflow', { ...value, approvals: { ...value.approvals, medium: 2 } });
+  const { request, page, decision, approve } = await enterAmbiguousStart(server);
+  const runAt = addSeconds(server.now(), 3600);
+  await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash, runAt } });
+  await page.getByRole('dialog').getByRole('button', { name: /^Review/ }).click();
+  await page.getByLabel('Start time').waitFor({ state: 'detached' });
+  await approve.click();
+  expect((await decision).request().postDataJSON()).not.toHaveProperty('runAt');
+  expect(await (await decision).json()).toMatchObject({ status: 'approved' });
+});
+
 test('a stopgap is found from the start page, postponed and accepted', { timeout: 600_000 }, async () => {
   const { server } = await startWithStopgap();
   const { page, inspect } = await openConsole(server);
@@ -250,7 +294,14 @@ test('a stopgap is found from the start page, postponed and accepted', { timeout
   await card.click();
   await page.getByText('spec.replicas changed from 2 to 6').waitFor();
   await page.getByRole('button', { name: /^Postpone/ }).click();
-  await submitDialog(page, 'Postpone the reminder', { 'Next reminder': '2026-03-12T00:00' });
+  await pickTimeZone(page, 'Europe/Berlin');
+  await page.getByLabel('Next reminder').fill('2026-10-25T02:30');
+  await page.getByText(twoReadings).waitFor();
+  expect(await page.getByRole('button', { name: 'Postpone the reminder' }).isDisabled()).toBe(true);
+  await submitDialog(page, 'Postpone the reminder', { 'Next reminder': '2026-03-12T01:00' });
+  expect(await administer(server, 'GET', '/temporary-changes')).toMatchObject({
+    items: [{ remindAt: '2026-03-12T00:00:00.000Z' }],
+  });
   await page.getByText(/^in 1[01] days$/).waitFor();
   await inspect('temporary-changes');
 
@@ -292,6 +343,7 @@ test('an incident leads to its changes and to a silence, and the list filters it
   expect(await administer(server, 'GET', '/silences')).toMatchObject({
     items: [{ match: { namespace: 'shop-config', workload: 'checkout' } }],
   });
+  await page.getByText(/^owner has silenced its alert until .*: Known\.$/).waitFor();
 
   await page.getByRole('button', { name: 'Actions' }).click();
   await page.getByRole('menuitem', { name: 'Review triage' }).click();

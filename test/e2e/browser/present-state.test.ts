@@ -84,8 +84,12 @@ test('a raised quorum shows on an open request, and a user whose approval cannot
   await server().addUser('bob', 'approver');
   const request = await server().waitForApprovalRequest();
   await save('workflow', { approvals: { low: 2, medium: 2, high: 2, critical: 2 } });
-  await decide(request, { verdict: 'approved' });
   const page = await open(request.incident, 'bob');
+  // The request was opened for one approval, so lowering the number again is enough.
+  await page.locator('code', { hasText: 'config set workflow' }).waitFor();
+  expect(await page.getByRole('region', { name: 'Pending approval' }).innerText()).not.toMatch(/`|investigate/);
+  await decide(request, { verdict: 'approved' });
+  await page.getByText('investigate the incident again').waitFor();
   await page.getByText('1 of 2 approvals').waitFor();
   await page.getByText('so your approval counts as theirs').waitFor();
   await page.getByRole('button', { name: 'Reject' }).waitFor();

@@ -140,7 +140,7 @@ async function editAndActivate(page: Page): Promise<void> {
   expect(await activate.isDisabled()).toBe(true);
   await page
     .getByRole('dialog')
-    .getByRole('checkbox', { name: /^3\. .*UPDATE queues/ })
+    .getByRole('checkbox', { name: /UPDATE queues.* Step 3$/ })
     .check();
   await activate.click();
   await page.getByText('active v4').waitFor();

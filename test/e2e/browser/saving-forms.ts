@@ -19,7 +19,7 @@ export interface SavingForm extends Use {
   route: RouteId;
   page: string;
   /** Set for a form that edits a record: what the other user saves first. */
-  theirs?: Partial<Use>;
+  theirs?: Partial<Use & { route: RouteId; page: string }>;
   /** Set for a form that creates a record with a name: how the second user's request is refused. */
   refusal?: RegExp;
   /** The path under `/api/v1/` that returns the record, and what it must then contain. */
@@ -63,6 +63,22 @@ export function listSavingForms({ target, prometheus, git, incident }: Surroundi
     open: [open],
     submit,
   });
+  const remove = (route: RouteId, name: string, submit: string, edit: RouteId, input: Input, path: string): SavingForm => ({
+    route,
+    page: integrations,
+    open: [`Remove ${name}`],
+    submit,
+    input: {},
+    theirs: { ...update(edit, integrations, name), input },
+    stored: [path, { items: expect.not.arrayContaining([expect.toBeOneOf([{ name }, { id: name }].map((key) => expect.objectContaining(key)))]) }],
+  });
+  const activate = (version: number) => ({
+    route: 'activate-runbook' as const,
+    page: `/runbooks/check?version=${version}`,
+    open: [`Activate version ${version}`],
+    submit: 'Activate',
+    input: {},
+  });
   const manifest = `name: shop\nservices:\n  - name: web\n    url: ${target}\n`;
   const mapping = { cluster: 'prod', namespace: 'shop', path: 'overlays' };
   const onIncident = { page: `/incidents/${incident}` };
@@ -92,6 +108,15 @@ export function listSavingForms({ target, prometheus, git, incident }: Surroundi
       submit: 'Add comment',
       input: { Comment: 'Looking' },
       stored: [`incidents/${incident}`, { incident: { comments: { count: 2 } } }],
+    },
+    {
+      ...onIncident,
+      route: 'run-incident-command',
+      open: ['Actions', 'Assign'],
+      submit: 'Assign',
+      input: { 'User ID': 'owner' },
+      theirs: { input: { 'User ID': 'ada' } },
+      stored: [`incidents/${incident}`, { incident: { assignee: 'owner' } }],
     },
     add('add-user', '/settings/users', 'Add users', { 'Email addresses': 'amy' }, 'users/amy'),
     {
@@ -223,6 +248,16 @@ export function listSavingForms({ target, prometheus, git, incident }: Surroundi
       theirs: { input: { 'Runbook YAML': runbook('Check', 'Theirs') } },
       stored: ['runbooks/check', { version: { version: 3, source: runbook('Mine', 'Theirs') } }],
     },
+    { ...activate(2), theirs: activate(1), stored: ['runbooks/check', { runbook: { active: { version: 2 } } }] },
+    {
+      route: 'start-execution',
+      page: '/runbooks/check?version=2',
+      open: ['Run'],
+      submit: 'Run runbook',
+      input: {},
+      theirs: activate(3),
+      stored: ['executions?runbook=check', { items: [{ runbook: { version: 3 } }] }],
+    },
     {
       ...setting(rules, 'Edit operating mode', 'Save operating mode'),
       input: { 'Times that a fix must have worked': '7' },
@@ -314,6 +349,32 @@ export function listSavingForms({ target, prometheus, git, incident }: Surroundi
       input: { Clusters: ' ' },
       theirs: { open: ['Suspend acme'], input: {}, submit: 'Suspend tenant' },
       stored: ['tenants/acme', { suspended: true }],
+    },
+    add('put-channel', integrations, 'Add channel', { Name: 'old', Type: { option: 'teams' }, 'Workflows webhook URL': target }, 'channels/old'),
+    remove('delete-channel', 'old', 'Remove channel', 'put-channel', { 'An incident was closed': true }, 'channels'),
+    remove('delete-connection', 'api', 'Remove connection', 'put-connection', { 'Test path': '/' }, 'connections'),
+    remove('delete-credential', 'flags', 'Remove credential', 'put-credential', { Value: 'new' }, 'credentials'),
+    remove('remove-webhook', 'prod', 'Remove alert source', 'update-webhook', { Mapping: '' }, 'webhooks'),
+    remove('delete-evidence-source', 'metrics', 'Remove evidence source', 'put-evidence-source', { Clusters: '' }, 'evidence-sources'),
+    remove('disconnect-repository', 'deploy', 'Remove repository', 'connect-repository', { Mappings: '' }, 'repositories'),
+    {
+      route: 'delete-manifest',
+      page: '/services/shop',
+      open: ['Delete'],
+      submit: 'Delete manifest',
+      input: {},
+      theirs: { route: 'save-manifest', open: ['Edit'], submit: 'Save manifest', input: { Manifest: manifest } },
+      stored: ['service-manifests', { items: [] }],
+    },
+    add('create-project', '/settings/projects', 'Create project', { Name: 'OLD' }, 'projects/OLD'),
+    {
+      route: 'delete-project',
+      page: '/settings/projects',
+      open: ['Delete OLD'],
+      submit: 'Delete project',
+      input: {},
+      theirs: { ...update('update-project', '/settings/projects', 'OLD'), input: { Description: 'Still used' } },
+      stored: ['projects', { items: [{ id: 'SHOP' }] }],
     },
   ];
 }

@@ -1,6 +1,7 @@
+import type { RequestListener } from 'node:http';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { ProbeReport } from '../../../src/contracts/probes/report.ts';
 import { openSettings, signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
 import { checkoutQueries, startCheckoutPrometheus } from '../../support/connectors/checkouts.ts';
@@ -17,17 +18,20 @@ async function check(page: Page, name: string): Promise<void> {
 }
 
 test('a manifest added in the console shows its status, history, screenshots and incident', async () => {
+  // A server may not connect to the Lambda runtime, for which this one stands.
+  const refused = vi.fn<RequestListener>((_, response) => response.end());
+  const runtime = await serve(refused);
   const url = await serve((request, response) => {
     if (request.url === '/db') return response.writeHead(503).end('<b>too many connections</b>');
-    if (request.url === '/metadata') return response.writeHead(302, { location: 'http://169.254.169.254/' }).end();
+    if (request.url === '/redirect') return response.writeHead(302, { location: runtime }).end();
     return response.setHeader('content-type', 'text/html').end('<h1>Welcome to the shop</h1>');
   });
   const services = [
     { name: 'web', url, probes: [{ type: 'browser', url }] },
     { name: 'db', url: `${url}/db` },
-    { name: 'redirect', probes: [{ type: 'browser', url: `${url}/metadata` }] },
+    { name: 'redirect', probes: [{ type: 'browser', url: `${url}/redirect` }] },
   ];
-  setEnvironment({ MENDGATE_BROWSER_SANDBOX: 'off' });
+  setEnvironment({ MENDGATE_BROWSER_SANDBOX: 'off', AWS_LAMBDA_RUNTIME_API: new URL(runtime).host });
   const server = await startDemoServer();
   const { page } = await browser.open();
   await signInToConsole(page, server);
@@ -45,7 +49,8 @@ test('a manifest added in the console shows its status, history, screenshots and
   const files = `${server.address}/api/v1/service-manifests/shop/runs/${ProbeReport.parse(JSON.parse(stdout)).id}/files`;
   expect((await fetch(`${files}/web-2.png`)).status).toBe(401);
   const dom = await page.request.get(`${files}/redirect-1.dom.txt`, { headers: { 'x-mendgate': 'console' } });
-  expect(await dom.text()).toContain('which a server does not connect to');
+  expect(await dom.text()).toContain('belongs to the Lambda runtime');
+  expect(refused).not.toHaveBeenCalled();
 
   await page.goto(`${server.address}/services/shop`);
   const incident = page.getByRole('row', { name: /^db/ }).getByRole('link', { name: 'View incident' });

@@ -67,12 +67,18 @@ test('a fix is not said to change a healthy workload, and its undo takes back it
   expect(await readScreen()).not.toContain('already failed before the fix');
 });
 
-test('the release behind an outage is listed, and canceling its fix escalates as the dialog says', async () => {
+test('the release behind an outage is listed', async () => {
   const { page, visit } = await openPage();
   await server.send('POST', '/api/v1/demo/outages', { scenario: 'image' });
   await visit('/changes?namespace=shop-image');
   await page.getByText('1.5.0-rc').first().waitFor();
+  await server.send('POST', '/api/v1/demo/outages', { scenario: 'variable' });
+  await visit('/changes?namespace=shop-variable');
+  await page.locator('.mg-diff-removed').first().waitFor();
+});
 
+test('canceling a fix escalates its incident, as the dialog says', async () => {
+  const { page, visit } = await openPage();
   const runAt = new Date(Date.now() + 3_600_000).toISOString();
   await visit(`/incidents/${await approve('shop-image', { runAt })}`);
   await page.getByRole('button', { name: 'Cancel execution' }).click();
@@ -127,7 +133,6 @@ test('a reopened probe incident shows the present error', async () => {
 
 test('the approval rules say that a higher number holds for an open request, as it does', async () => {
   const { page, visit } = await openPage();
-  await server.send('POST', '/api/v1/demo/outages', { scenario: 'variable' });
   await waitForRequest('shop-variable');
   await openSettings(page, 'Approval rules');
   await page.getByText('Raising a number also applies to open requests').waitFor();

@@ -12,5 +12,5 @@ export async function pickWeekly(page: Page, days: readonly string[], from: stri
 export async function pickTimeZone(page: Page, name: string): Promise<void> {
   await page.getByRole('button', { name: 'Time zone' }).click();
   await page.getByRole('combobox', { name: 'Find a time zone' }).fill(name);
-  await page.getByRole('option', { name }).click();
+  await page.getByRole('option', { name, exact: true }).click();
 }

@@ -58,7 +58,7 @@ interface RouteDeclaration {
   readonly idempotency?: 'receipt' | 'response' | 'marker' | 'inherent';
   /** Set for what an operator needs in an emergency. Its writes may use the space that is reserved for a full disk. */
   readonly isUrgent?: true;
-  /** Whether an update requires or only accepts `If-Match`. */
+  /** Whether an update or a deletion requires or only accepts `If-Match`. */
   readonly ifMatch?: 'required' | 'optional';
   /** Whether the response has an `ETag` header. */
   readonly etag?: true;

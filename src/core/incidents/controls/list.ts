@@ -159,7 +159,8 @@ export function listRequestableCalls(records: ControlRecords): RequestableCall[]
     ...actions.filter(
       (call) =>
         isIdle &&
-        call.inputs === undefined &&
+        // Entered values lead to a new diagnosis, which finds nothing after a mitigation.
+        !(isMitigated && call.inputs) &&
         (isRevertAction(call.id) ||
           isOpposed(call, analysis.object) ||
           (!isMitigated && isRejected(call, analysis.object, records))),

@@ -15,6 +15,7 @@ const step = 'plan-remediation';
 /** Set in the workflow's input if a user asked for a runbook. */
 export const RunbookRequest = z.strictObject({
   name: z.string(),
+  version: z.int().optional(),
   params: z.record(z.string(), Json),
   by: z.string(),
   isDryRun: z.boolean().optional(),

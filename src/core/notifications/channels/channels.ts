@@ -132,8 +132,11 @@ export async function deleteChannel(ports: ChangePorts & Pick<Ports, 'settings'>
       'Remove it from the workflow setting first.',
     );
   await commitChange(ports, change, { event: 'channel_deleted', detail: {} }, async () => {
+    const { tenant, name, precondition } = change;
+    const stored = await requireChannel(ports.store, change);
+    await assertVersion(ports.store, precondition, { tenant, type: 'channel', name, etag: toEtag(stored) });
     const health = await loadHealth(ports.store, change);
-    return [deleteItem(await requireChannel(ports.store, change)), ...(health ? [deleteItem(health)] : [])];
+    return [deleteItem(stored), ...(health ? [deleteItem(health)] : [])];
   });
   return value;
 }

@@ -315,9 +315,14 @@ export async function disconnectRepository(
   ports: AdminPorts,
   { tenant, id: user }: Caller,
   id: string,
+  precondition?: Precondition,
 ): Promise<Repository> {
   const { store, clock } = ports;
-  const load = () => requireRepository(store, tenant, id);
+  async function load() {
+    const stored = await requireRepository(store, tenant, id);
+    await assertVersion(store, precondition, { tenant, type: 'repository', name: id, etag: toEtag(stored) });
+    return stored;
+  }
   const repository = (await load()).value;
   for (const use of listUses(repository)) await eraseToken(ports, repository, use);
   await commit(store, { tenant, incident: tenantLogId }, async () => ({

@@ -1,4 +1,4 @@
-import type { RunbookDetails, SavedRunbook, SaveRunbookRequest } from '../../../contracts/api/runbooks.ts';
+import type { ActivateRunbookRequest, RunbookDetails, SavedRunbook, SaveRunbookRequest } from '../../../contracts/api/runbooks.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import { type Actor, tenantLogId } from '../../../contracts/incidents/audit-log.ts';
@@ -15,6 +15,7 @@ import { sha256Hex } from '../../platform/store/hash.ts';
 import { keys, prefixes, runbookPartition } from '../../platform/store/keys.ts';
 import { listItems, loadItem, requireItem } from '../../platform/store/read.ts';
 import { createItem, deleteItem, type Stored, schemas, updateItem, upsertItem } from '../../platform/store/schemas.ts';
+import { assertBase } from '../../platform/store/versions.ts';
 import { type CommandGuard, loadCommandGuard } from '../../policy/command-guard/guard.ts';
 import { requireValidRunbook } from './parse.ts';
 import { diffVersions } from './render.ts';
@@ -243,7 +244,7 @@ export async function listStepsToConfirm(
  */
 export async function activateRunbook(
   { store, settings }: Pick<Ports, 'store' | 'settings'>,
-  { name, version, confirmedSteps = [] }: { name: string; version: number; confirmedSteps?: number[] | undefined },
+  { name, version, confirmedSteps = [], base }: ActivateRunbookRequest & { name: string },
   { tenant, actor, now }: RunbookChange,
 ): Promise<Runbook> {
   const selected = await requireRunbookVersion(store, tenant, name, version);
@@ -262,6 +263,8 @@ export async function activateRunbook(
     const activation = await loadActivation(store, tenant, name);
     const previous = activation?.value.version.version ?? null;
     if (previous === version) return { output: null };
+    const value = { activeVersion: stored.value.active?.version ?? null, archived: stored.value.archived ?? false };
+    await assertBase(store, base, { tenant, type: 'runbook', name, value });
     const required = await listStepsToConfirm(store, stored.value, selected, guard);
     const missing = required.filter((number) => !confirmedSteps.includes(number));
     if (missing.length > 0)

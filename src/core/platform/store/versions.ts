@@ -1,7 +1,8 @@
 import { MendgateError } from '../../../contracts/common/errors.ts';
+import type { Json } from '../../../contracts/common/json.ts';
 import { tenantLogId } from '../../../contracts/incidents/audit-log.ts';
 import type { Store } from '../ports/storage.ts';
-import { deriveId } from './hash.ts';
+import { deriveId, hashJson } from './hash.ts';
 import { incidentPartition, prefixes } from './keys.ts';
 import { parseList } from './read.ts';
 import { schemas } from './schemas.ts';
@@ -24,10 +25,13 @@ const changeEvents = {
   'evidence source': /^evidence_source_(saved|deleted)/,
   project: /^project_/,
   repository: /^repository_(dis)?connected/,
+  runbook: /^runbook_(activated|deactivated|archived)/,
   'service manifest': /^manifest_/,
   setting: /^setting_changed/,
   tenant: /^tenant_saved/,
   'the note on': /^note_/,
+  'the assignee of incident': /^incident_(assigned|acknowledged)/,
+  'the owner of temporary change': /^temporary_change_assigned/,
   'the triage of incident': /^triage_reviewed/,
   user: /^user_(added|updated)/,
   webhook: /^webhook_(?!tested)/,
@@ -88,6 +92,14 @@ export async function assertVersion(
     await refuse('removed', 'no longer exists', 'Nothing was saved. Add it again if you need it.');
   await refuse('changed', 'has changed since you read it', 'Nothing was saved. Read it again and repeat your edit.');
 }
+
+/** Like `assertVersion`, for a request that repeats the value that its caller has read. Without `base`, it passes. */
+export const assertBase = (
+  store: Pick<Store, 'query'>,
+  base: Json | undefined,
+  { value, ...record }: Omit<CurrentRecord, 'etag'> & { value: Json },
+): Promise<void> =>
+  assertVersion(store, base === undefined ? {} : { ifMatch: hashJson(base) }, { ...record, etag: hashJson(value) });
 
 async function findLastEditor(store: Pick<Store, 'query'>, record: CurrentRecord): Promise<string | undefined> {
   const { tenant, type, name, incident = tenantLogId } = record;

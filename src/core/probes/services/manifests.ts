@@ -105,15 +105,20 @@ export function parseStorableManifest(source: string): ServiceManifest {
   return manifest;
 }
 
-/** Deletes a manifest. The next sweep has its alerts resolved and its reports deleted. */
+/** Deletes a manifest and returns it. The next sweep has its alerts resolved and its reports deleted. */
 export async function deleteManifest(
   { store, clock }: ManifestPorts,
   { tenant, id }: User,
-  manifest: string,
-): Promise<void> {
-  await commit(store, { tenant, incident: tenantLogId }, async () => ({
-    output: null,
-    writes: [deleteItem(await requireManifest(store, { tenant, manifest }))],
-    log: [{ at: clock.now(), actor: { kind: 'user', id }, event: 'manifest_deleted', subject: manifest, detail: {} }],
-  }));
+  name: string,
+  precondition?: Precondition,
+): Promise<StoredManifest> {
+  return commit<StoredManifest>(store, { tenant, incident: tenantLogId }, async () => {
+    const stored = await requireManifest(store, { tenant, manifest: name });
+    await assertVersion(store, precondition, { tenant, type: 'service manifest', name, etag: toEtag(stored) });
+    return {
+      output: stored.value,
+      writes: [deleteItem(stored)],
+      log: [{ at: clock.now(), actor: { kind: 'user', id }, event: 'manifest_deleted', subject: name, detail: {} }],
+    };
+  });
 }

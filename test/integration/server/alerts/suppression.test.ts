@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { formatIncident } from '../../../../src/cli/output/incident.ts';
+import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import scalingAlarm from '../../../fixtures/target-tracking-alarm.json' with { type: 'json' };
 import { expectProblem } from '../../../support/server/http.ts';
 import { cart, startLifecycleServer, unexplained } from '../../../support/server/lifecycle.ts';
@@ -41,6 +43,23 @@ test('holds silenced alerts, and releases those that still fire when the silence
   await server.resolve({ ...cart, alertname: 'Brief' });
   await server.pass(60);
   expect((await server.get('incidents?status=active')).items).toMatchObject([{ title: 'HighErrorRate' }]);
+});
+
+test('an incident lists the silences that apply to its alerts now', async () => {
+  const server = await startLifecycleServer();
+  await server.fire(cart);
+  await server.fire({ ...cart, alertname: 'ReplicasMismatch' });
+  const silence = { match: { title: 'Replicas*' }, comment: 'Known', durationSeconds: 600 };
+  for (const change of [{}, { match: { title: 'Other' } }, { startsAt: '2099-01-01T00:00:00Z' }])
+    await server.send('POST', '/api/v1/silences', { as: 'ada', body: { ...silence, ...change } });
+  const show = async () => {
+    const details = IncidentDetails.parse(await server.get(`incidents/${(await server.incident()).id}`));
+    return formatIncident(details, 'mendgate').replace(/\s+/g, ' ');
+  };
+  expect((await show()).match(/has silenced/g)).toHaveLength(1);
+  expect(await show()).toMatch(/Silenced ada has silenced 1 of its 2 alerts until .*: Known\./);
+  server.advance(600);
+  expect(await show()).not.toContain('silenced');
 });
 
 test('suppresses alerts at the weekly times of a silence, apart from exceptions', async () => {

@@ -97,6 +97,27 @@ test('after a new investigation, a rejected fix is planned only on request, and 
   expect(screen.replace(/\s+/g, ' ')).toMatch(/ada rejected this fix before \(.*\): Fixing forward/);
 });
 
+test.for(['before', 'after'])('a fix that was rejected %s its value was entered can be asked for', async (when) => {
+  const server = await startDemoServer();
+  await startOutage(server, 'input');
+  const next = () => server.until('a request', () => findPendingApproval(server));
+  async function enterValue() {
+    const { code, planHash } = await next();
+    const body = { action: 'workload.set-env', planHash, inputs: { value: 'eu' } };
+    expect((await server.send('POST', `/api/v1/approvals/${code}/alternative`, { as: 'ada', body })).status).toBe(200);
+    return next();
+  }
+  const first = when === 'after' ? await enterValue() : await next();
+  await server.decide(first, { as: 'ada', body: { verdict: 'rejected', planHash: first.planHash } });
+  await server.until('an escalation', async () => (await server.incidents()).find(({ status }) => status === 'escalated'));
+
+  const { controls = [] } = await get<IncidentDetails>(server, `incidents/${first.incident}`);
+  const body = { type: 'plan', id: controls[0]?.id };
+  await server.send('POST', `/api/v1/proposals/incidents/${first.incident}`, { as: 'bob', body });
+  const { plan } = await get<ApprovalDetails>(server, `approvals/${(await enterValue()).code}`);
+  expect([plan.inputs, plan.action.params.value]).toEqual([undefined, 'eu']);
+});
+
 test('the incident that takes over the alerts of a merge does not offer their rejected fix', async () => {
   const server = await startLifecycleServer();
   await server.fire(unexplained);

@@ -141,7 +141,7 @@ test.for<[string, Partial<Roster>, boolean]>([
   ],
 ])('whether approvers who %s can give two approvals', async ([, team, isEnough]) => {
   const blocker = expect.stringMatching(
-    /needs 2 approvals, but only 1 can be given\. To approve it now.*high=1.*investigate the incident again/,
+    /needs 2 approvals, but only 1 can be given\. Either add approvers.*high=1.*investigate the incident again/,
   );
   expect(await assessQuorum(createModelStore(), { ...roster, ...team }, request, proposal)).toEqual(
     isEnough ? {} : { blocker },

@@ -56,7 +56,8 @@ function findViolations(route: Route): string[] {
     for (const port of ['store', 'clock'] as const)
       if (!ports.includes(port)) violations.push(`idempotency requires the ${port} port`);
   if (route.method === 'PUT' && route.ifMatch === undefined) violations.push('PUT must support If-Match');
-  if (route.ifMatch !== undefined && !route.etag) violations.push('If-Match requires an ETag in the response');
+  if (route.ifMatch !== undefined && route.method !== 'DELETE' && !route.etag)
+    violations.push('If-Match requires an ETag in the response');
   if (route.method === 'GET' && (route.maxBodyBytes > 0 || route.body !== undefined))
     violations.push('GET must have no body');
   if (isUserRoute && !ports.includes('store')) violations.push('authentication requires the store port');

@@ -23,6 +23,8 @@ const maxCandidates = 5;
 /** A user's request to run a runbook. */
 interface Request {
   name: string;
+  /** The version that the user has read. Another can have been activated since the request was accepted. */
+  version?: number | undefined;
   params: Record<string, Json>;
   by: string;
   isDryRun?: boolean | undefined;
@@ -56,6 +58,8 @@ export async function selectRunbook(
       continue;
     }
     const { proposal } = draft;
+    if (request?.version !== undefined && request.version !== proposal.plan.runbook?.version)
+      return { proposal: undefined, refusals: [`version ${request.version} of runbook ${request.name} is no longer active`] };
     if (request !== undefined) return { proposal, refusals };
     const ranked = rankPlans([{ plan: proposal.plan }], await loadHistory(ports, getProblem(proposal), options));
     refusals.push(...ranked.refusals.map((reason) => `runbook ${runbook.name} was skipped, because ${reason}`));

@@ -225,16 +225,19 @@ export async function rotateWebhookSecret(
  */
 export async function setWebhookStatus(
   { store, clock, secretWriter }: Omit<WebhookPorts, 'ids'>,
-  { tenant, by, id, status }: { tenant: string; by: Actor; id: string; status: Webhook['status'] },
+  { tenant, by, id, status, precondition = {} }: Omit<WebhookUpdate, 'input'> & { status: Webhook['status'] },
 ): Promise<WebhookView> {
   const webhook = { ...(await requireWebhook(store, tenant, id)).value, status };
   // If deleting the secret fails, the webhook is disabled and the removal can be repeated.
   if (status === 'removed') {
-    await setWebhookStatus({ store, clock, secretWriter }, { tenant, by, id, status: 'disabled' });
+    await setWebhookStatus({ store, clock, secretWriter }, { tenant, by, id, status: 'disabled', precondition });
     await secretWriter.remove(webhook.secret);
   }
   await commit(store, { tenant, incident: tenantLogId }, async () => {
     const stored = await requireWebhook(store, tenant, id);
+    // A removal has checked the version when it disabled the webhook.
+    if (status !== 'removed')
+      await assertVersion(store, precondition, { tenant, type: 'webhook', name: id, etag: getWebhookEtag(stored) });
     if (stored.value.status === status) return { output: null };
     return {
       output: null,

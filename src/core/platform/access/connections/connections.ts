@@ -157,7 +157,12 @@ export async function putConnection(
 
 /** Deletes a connection and returns it. Plans that use it stop at their next step. */
 export async function deleteConnection(ports: ConnectionPorts, change: Change): Promise<NamedConnection> {
-  const load = () => requireConnection(ports.store, change.tenant, change.name);
+  const { tenant, name, precondition } = change;
+  async function load() {
+    const stored = await requireConnection(ports.store, tenant, name);
+    await assertVersion(ports.store, precondition, { tenant, type: 'connection', name, etag: toEtag(stored) });
+    return stored;
+  }
   const { value } = await load();
   await commitChange(ports, change, { event: 'connection_deleted', detail: {} }, async () => [
     deleteItem(await load()),
@@ -222,6 +227,7 @@ async function markDeleting(ports: ConnectionPorts, change: Change): Promise<voi
   const { tenant, name } = change;
   await commitChange(ports, change, { event: 'credential_deleted', detail: {} }, async () => {
     const stored = await requireCredential(store, tenant, name);
+    await assertVersion(store, change.precondition, { tenant, type: 'credential', name, etag: toEtag(stored) });
     const channels = await listItems(store, schemas.channel, channelPartition(tenant), prefixes.channel);
     const channel = channels.find(({ value }) => value.spec.credential === name)?.value;
     const user = channel ?? (await listConnections(store, tenant)).find(({ spec }) => spec.credential === name);

@@ -107,9 +107,14 @@ const refuse = (message: string, hint: string) => new MendgateError('Unprocessab
 
 /** Deletes a source and returns it. The record is removed last, so a deletion that fails halfway can be repeated. */
 export async function deleteStoredSource(ports: SetupPorts, change: Change): Promise<StoredSource> {
-  const load = () => requireStoredSource(ports.store, change.tenant, change.name);
+  const { tenant, name, precondition } = change;
+  async function load() {
+    const stored = await requireStoredSource(ports.store, tenant, name);
+    await assertVersion(ports.store, precondition, { tenant, type: 'evidence source', name, etag: toEtag(stored) });
+    return stored;
+  }
   const { value } = await load();
-  if (value.hasCredential) await ports.evidenceSetup.removeCredential(change.tenant, value);
+  if (value.hasCredential) await ports.evidenceSetup.removeCredential(tenant, value);
   await commitChange(ports, change, { event: 'evidence_source_deleted', detail: {} }, async () => [
     deleteItem(await load()),
   ]);

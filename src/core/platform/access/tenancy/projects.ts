@@ -122,7 +122,7 @@ export async function changeProject(
   { store, clock }: Pick<Ports, 'store' | 'clock'>,
   { tenant, id: user }: User,
   id: string,
-  change: (current: Project | undefined) => Project | undefined | Promise<Project>,
+  change: (current: Project | undefined) => Project | Promise<Project | undefined>,
 ): Promise<void> {
   await commit(store, { tenant, incident: tenantLogId }, async () => {
     const stored = await loadItem(store, schemas.projects, keys.projects(tenant));

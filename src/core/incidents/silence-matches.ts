@@ -1,10 +1,15 @@
-// Lists the firing alerts that a new silence would match, so that a user can check its matchers.
+// Matches silences with alerts for a screen: the preview of a new silence, and the silences of an incident.
 import pMap from 'p-map';
 import type { Selection } from '../../contracts/alerts/suppression.ts';
+import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import type { SilencePreview } from '../../contracts/api/lifecycle.ts';
+import type { Instant } from '../../contracts/common/time.ts';
+import type { User } from '../../contracts/auth/user.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
-import { checkSelection, isSelected, matchesSelector, type ReceivedAlert } from '../alerts/matching.ts';
+import { getProjectLimit } from '../../contracts/tenancy/project.ts';
+import { checkSelection, isSelected, matchesSelector, type ReceivedAlert, toReceived } from '../alerts/matching.ts';
+import { isInEffect, listSilences } from '../alerts/silences.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, indexes, prefixes } from '../platform/store/keys.ts';
 import { iterateList, loadItems } from '../platform/store/read.ts';
@@ -34,6 +39,25 @@ export async function previewSilence(store: Store, tenant: string, selection: Se
   };
 }
 
+/** Lists the silences that apply to an incident's alerts now. Once it has ended, only alerts that still fire count. */
+export async function listIncidentSilences(
+  store: Store,
+  { incident, alerts }: Pick<IncidentDetails, 'incident' | 'alerts'>,
+  viewer: User,
+  now: Instant,
+): Promise<NonNullable<IncidentDetails['silences']>> {
+  const candidates = alerts
+    .filter(({ alert, resolvedAt }) => alert.source !== 'manual' && !(resolvedAt && hasEnded(incident.status)))
+    .map(({ alert }) => toReceived(alert, incident.webhook));
+  const silences = (await listSilences(store, incident.tenant, now)).filter((silence) => isInEffect(silence, now));
+  return silences.flatMap((silence) => {
+    const { id, createdBy, comment, endsAt, weekly } = silence;
+    const count = candidates.filter((candidate) => isSelected(silence, candidate)).length;
+    // A silence belongs to no project, so its comment can be about another.
+    return count > 0 ? { id, createdBy, endsAt, weekly, alerts: count, ...(!getProjectLimit(viewer) && { comment }) } : [];
+  });
+}
+
 const summarize = (candidates: readonly Candidate[]): SilencePreview['silenced'] => ({
   count: candidates.length,
   items: candidates
@@ -55,14 +79,7 @@ async function listInIncidents(store: Store, tenant: string) {
     (await loadItems(store, schemas.alert, incidentPartition(tenant, incident), prefixes.alert))
       // A user's report is never suppressed.
       .filter(({ value }) => value.resolvedAt === undefined && value.alert.source !== 'manual')
-      .map(
-        ({ value: { alert } }): Candidate => ({
-          alert,
-          webhook,
-          cluster: alert.cluster ?? alert.unknownCluster,
-          incident,
-        }),
-      );
+      .map(({ value: { alert } }): Candidate => ({ ...toReceived(alert, webhook), incident }));
   return {
     alerts: (await pMap(open, listAlerts, { concurrency: 16 })).flat(),
     isComplete: open.length <= maxIncidents,
