@@ -278,7 +278,7 @@ test("a start time that another approver's schedule has hidden is neither sent n
   const { request, page, decision, approve } = await enterAmbiguousStart(server);
   const runAt = addSeconds(server.now(), 3600);
   await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash, runAt } });
-  await page.getByRole('dialog').getByRole('button', { name: /^Review/ }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Show when it starts' }).click();
   await page.getByLabel('Start time').waitFor({ state: 'detached' });
   await approve.click();
   expect((await decision).request().postDataJSON()).not.toHaveProperty('runAt');
