@@ -4,7 +4,7 @@ import { parseWeekly } from '../../src/shared/common/typed-time.ts';
 import { formatWeekly } from '../../src/views/common/time.ts';
 import { describeFreezeTimes } from '../../src/views/remediation/policy.ts';
 import type { Field, FormValues } from '../components/form-dialog.tsx';
-import { timeZoneField, weeklyField } from '../components/time-fields.tsx';
+import { timeField, timeZoneField, weeklyField } from '../components/time-fields.tsx';
 import type { SettingForm } from '../settings/setting-form.tsx';
 import { SettingList } from '../settings/setting-list.tsx';
 import { describeCondition } from '../view-models/conditions.ts';
@@ -19,21 +19,18 @@ const effects = [
 export function listFreezeFields(current: Partial<Freeze> | undefined, edits: FormValues): Field[] {
   const weekly = weeklyField(current?.weekly);
   const isWeekly = Boolean((edits.weekly ?? weekly.initial)?.trim());
-  const bound = {
-    type: 'datetime-local',
-    required: !isWeekly,
-    ...(isWeekly && { description: 'Optional.' }),
-  } as const;
+  const timeZone = edits.timeZone ?? current?.timeZone;
+  const bound = { required: !isWeekly, ...(isWeekly && { description: 'Optional.' }) };
+  const until = timeField('end', 'Until', timeZone);
   return [
     { name: 'name', label: 'Name', initial: current?.name, required: true },
     weekly,
-    { ...bound, name: 'start', label: 'From', initial: current?.start },
+    { ...timeField('start', 'From', timeZone), ...bound, initial: current?.start },
     {
+      ...until,
       ...bound,
-      name: 'end',
-      label: 'Until',
       initial: current?.end,
-      validate: (end) => (end > (edits.start ?? current?.start ?? '') ? undefined : 'Choose a time after the start.'),
+      validate: (end) => (end > (edits.start ?? current?.start ?? '') ? until.validate?.(end) : 'Choose a time after the start.'),
     },
     timeZoneField(current?.timeZone),
     { name: 'allowApproved', label: 'Effect', initial: String(current?.allowApproved ?? false), choices: effects },

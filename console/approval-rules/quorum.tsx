@@ -20,7 +20,7 @@ export const Quorum = (form: SettingForm<'workflow'>): ReactNode => (
   <FieldSection
     form={form}
     title="Required approvals"
-    description="How many approvers or owners must approve a plan. Raising a number also applies to open requests and approved plans. Lowering it applies only to new requests."
+    description="How many approvers or owners must approve a plan. Raising a number also applies to open requests and approved plans. A lower number applies to new requests."
     listFields={({ approvals, singleApprover }) => [
       ...Risk.options.map((risk) => numberField(risk, riskLabels[risk], approvals?.[risk] ?? 1, Count)),
       {

@@ -17,6 +17,7 @@ import { FormProblem } from '../forms/form-problem.tsx';
 import { useForm } from '../forms/use-form.ts';
 import { DecisionView } from '../plan/decision-view.tsx';
 import { type BulkDecisionResult, summarizeDecisions } from '../view-models/approvals.ts';
+import { pluralize } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
 type BulkVerdict = 'approved' | 'rejected';
@@ -67,7 +68,7 @@ function BulkDecisionDialog({ verdict, requests, onClose }: BulkDecisionDialogPr
       size="large"
       onDismiss={form.close}
       closeAriaLabel="Close"
-      header={`${verb} these ${requests.length} plans?`}
+      header={`${verb} ${requests.length > 1 ? `these ${requests.length} plans` : 'this plan'}?`}
     >
       <SpaceBetween size="m">
         {verdict === 'approved' && (
@@ -95,7 +96,7 @@ function BulkDecisionDialog({ verdict, requests, onClose }: BulkDecisionDialogPr
             Cancel
           </Button>
           <Button variant="primary" loading={form.isSaving} onClick={form.submit}>
-            {verb} {requests.length} plans
+            {verb} {pluralize(requests.length, 'plan')}
           </Button>
         </div>
       </SpaceBetween>

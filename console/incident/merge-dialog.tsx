@@ -4,6 +4,8 @@ import { useInfiniteQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import type { IncidentCommand } from '../../src/contracts/api/lifecycle.ts';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
+import { getStatusName, incidentLabels } from '../../src/views/incidents/lifecycle.ts';
+import { formatIncidentTitle } from '../../src/views/incidents/overview.ts';
 import { buildPagedQuery, listItems, queryKeys } from '../api/queries.ts';
 import { FormDialog } from '../components/form-dialog.tsx';
 import { toDisplayLine } from '../view-models/text.ts';
@@ -29,11 +31,11 @@ export function MergeDialog({ incident, send, onClose }: MergeDialogProps): Reac
   });
   const options = listItems(query.data)
     .filter(({ id }) => id !== incident.id)
-    .map(({ id, title, namespace, workload, status }) => ({
-      value: id,
-      label: toDisplayLine(title, 120),
-      description: toDisplayLine([namespace, workload].filter(Boolean).join('/'), 120),
-      tags: [status, id],
+    .map((other) => ({
+      value: other.id,
+      label: toDisplayLine(formatIncidentTitle(other), 120),
+      description: toDisplayLine([other.namespace, other.workload].filter(Boolean).join('/'), 120),
+      tags: [incidentLabels[getStatusName(other)].name, other.id],
     }));
   const loadedStatus = query.hasNextPage ? 'pending' : 'finished';
   return (
