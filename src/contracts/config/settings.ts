@@ -42,7 +42,7 @@ export const WorkflowSettings = z.strictObject({
     .optional(),
   /**
    * Required approvals by plan risk (default 1). Raising a number also applies to open requests and approved plans.
-   * Lowering it applies only to new requests.
+   * A lower number applies to new requests.
    */
   approvals: z.record(Risk, z.int().min(1).max(10)).optional(),
   /** Lets the only approver approve any plan alone, including their own. It has no effect while there are several. */
