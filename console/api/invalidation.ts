@@ -43,7 +43,9 @@ export async function applyEvents(client: QueryClient, frames: readonly StreamEv
     refreshes.push(client.invalidateQueries({ queryKey: queryKeys.approvals }));
   // A page derives from these whether its alerts are silenced, and what an approval would do.
   if (frames.some(({ event }) => event.startsWith('silence_') || event === 'setting_changed'))
-    refreshes.push(...[queryKeys.allIncidents, queryKeys.approvals].map((queryKey) => client.invalidateQueries({ queryKey })));
+    refreshes.push(
+      ...[queryKeys.allIncidents, queryKeys.approvals].map((queryKey) => client.invalidateQueries({ queryKey })),
+    );
   if (frames.some(({ event }) => featureEvents.has(event)))
     refreshes.push(client.invalidateQueries({ queryKey: queryKeys.features }));
   if (frames.some(({ event }) => event.startsWith('runbook_')))

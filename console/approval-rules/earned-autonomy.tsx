@@ -15,7 +15,11 @@ function listDialogs(strategy: NamedStrategy): Dialogs {
   const granted = status === 'suggested';
   const submit = () => api.call('set-autonomy', { params: { strategy: strategy.id }, body: { granted } });
   if (granted) return { Grant: confirm('Grant autonomy', `${describe(strategy)} will run without approval.`, submit) };
-  return { Revoke: status === 'granted' && confirm('Revoke autonomy', `${describe(strategy)} will be approved like any other fix again.`, submit) };
+  return {
+    Revoke:
+      status === 'granted' &&
+      confirm('Revoke autonomy', `${describe(strategy)} will be approved like any other fix again.`, submit),
+  };
 }
 
 /** Lists suggested, granted and revoked autonomy. Owners can grant and revoke it. It is not shown until a fix has earned it. */

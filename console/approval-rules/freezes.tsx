@@ -30,7 +30,8 @@ export function listFreezeFields(current: Partial<Freeze> | undefined, edits: Fo
       ...until,
       ...bound,
       initial: current?.end,
-      validate: (end) => (end > (edits.start ?? current?.start ?? '') ? until.validate?.(end) : 'Choose a time after the start.'),
+      validate: (end) =>
+        end > (edits.start ?? current?.start ?? '') ? until.validate?.(end) : 'Choose a time after the start.',
     },
     timeZoneField(current?.timeZone),
     { name: 'allowApproved', label: 'Effect', initial: String(current?.allowApproved ?? false), choices: effects },

@@ -57,7 +57,11 @@ export function RunForIncidentDialog({ incident, onClose }: { incident: string; 
       submit={submit}
       onClose={onClose}
     >
-      <FormField label="Runbook" description="Pending plans of this incident are withdrawn." constraintText={chosen && `This runs version ${chosen.version}.`}>
+      <FormField
+        label="Runbook"
+        description="Pending plans of this incident are withdrawn."
+        constraintText={chosen && `This runs version ${chosen.version}.`}
+      >
         <Select
           options={options}
           empty="No runbook is active"

@@ -43,7 +43,8 @@ function ConflictAlert({ type, by, changes, hasInput }: Conflict & { hasInput: b
   return (
     <Alert type="warning" header="This was changed in the meantime">
       {editor}
-      Nothing was saved. The form now shows the latest version{hasInput && ', with your input'}. Review it and submit it again.
+      Nothing was saved. The form now shows the latest version{hasInput && ', with your input'}. Review it and submit it
+      again.
       {changes.map((change) => (
         <ChangeLine key={change.field.name} {...change} />
       ))}

@@ -42,7 +42,10 @@ export const connectionIntegration: Integration = {
           loadForm(api.callWithEtag('get-connection', { params: { connection: name } }), (current) =>
             buildConnectionForm(credentials, current.spec),
           ),
-        remove: { warning: warn(name), submit: (ifMatch) => api.call('delete-connection', { params: { connection: name }, ifMatch }) },
+        remove: {
+          warning: warn(name),
+          submit: (ifMatch) => api.call('delete-connection', { params: { connection: name }, ifMatch }),
+        },
       })),
       add: buildConnectionForm(credentials),
       test: canApprove(me) && (async (connection) => [await api.call('test-connection', { params: { connection } })]),

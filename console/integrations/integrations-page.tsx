@@ -73,12 +73,19 @@ function IntegrationSection({ title, noun, description, isEssential, testsOnSave
     const version = (await edit?.())?.etag;
     const item = (await load(context)).items.find((other) => other.name === name);
     const remove = item?.remove;
-    return remove && { version, lines: [`${name}: ${formatDetails(item)}`, remove.warning], submit: () => remove.submit(version) };
+    return (
+      remove && {
+        version,
+        lines: [`${name}: ${formatDetails(item)}`, remove.warning],
+        submit: () => remove.submit(version),
+      }
+    );
   }
   const listActions = ({ name, edit, remove, actions }: Item): Dialogs => ({
     ...actions,
     ...(canEdit && edit && { Edit: editItem(name, edit, { title: `Update ${name}`, testsOnSave }) }),
-    ...(canEdit && remove && { Remove: confirmRemoval(`Remove ${noun}`, () => loadRemoval({ name, ...(edit && { edit }) })) }),
+    ...(canEdit &&
+      remove && { Remove: confirmRemoval(`Remove ${noun}`, () => loadRemoval({ name, ...(edit && { edit }) })) }),
   });
   return (
     <ResourceTable

@@ -11,7 +11,15 @@ import { toDisplayLine } from '../view-models/text.ts';
 import { VersionDiff } from './versions-tab.tsx';
 
 /** Activates a version in place of the one that the dialog compares it with. */
-export function ActivateDialog({ name, version, onClose }: { name: string; version: number; onClose(): void }): ReactNode {
+export function ActivateDialog({
+  name,
+  version,
+  onClose,
+}: {
+  name: string;
+  version: number;
+  onClose(): void;
+}): ReactNode {
   const refresh = useRefreshRunbooks();
   async function load(): Promise<DialogForm> {
     const params = { runbook: name };
@@ -23,7 +31,9 @@ export function ActivateDialog({ name, version, onClose }: { name: string; versi
       fields: listStepFields(details),
       // The form cannot be submitted before every step is confirmed.
       submit: () =>
-        api.call('activate-runbook', { params, body: { version, confirmedSteps: details.stepsToConfirm, base } }).then(refresh),
+        api
+          .call('activate-runbook', { params, body: { version, confirmedSteps: details.stepsToConfirm, base } })
+          .then(refresh),
       children: (
         <>
           <Box>

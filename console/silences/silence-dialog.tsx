@@ -93,7 +93,9 @@ export function SilenceDialog({ alerts = [], onClose }: { alerts?: readonly Aler
   const { notify } = useNotifications();
   const create = async (values: FormValues) => {
     await api.call('create-silence', { body: toRequest(values) });
-    await Promise.all([queryKeys.silences, queryKeys.allIncidents].map((queryKey) => client.invalidateQueries({ queryKey })));
+    await Promise.all(
+      [queryKeys.silences, queryKeys.allIncidents].map((queryKey) => client.invalidateQueries({ queryKey })),
+    );
     if (alerts.length > 0)
       notify({ type: 'success', header: 'Silence created', content: 'It is listed under Incidents > Silences.' });
   };

@@ -112,7 +112,9 @@ export const IncidentDetails = z.strictObject({
   alerts: z.array(AlertView),
   /** The silences that apply now, each with the number of these alerts that it matches. */
   silences: z
-    .array(Silence.omit({ match: true, except: true, startsAt: true }).partial({ comment: true }).extend({ alerts: count }))
+    .array(
+      Silence.omit({ match: true, except: true, startsAt: true }).partial({ comment: true }).extend({ alerts: count }),
+    )
     .optional(),
   evidence: z.array(EvidenceRecord),
   findings: z.array(FindingRecord),

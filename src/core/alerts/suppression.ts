@@ -73,7 +73,10 @@ export async function suppressAlerts(
   const { tenant, webhook, receivedAt } = input.delivery;
   const rules = { ...(await loadSuppressionRules(ports, tenant, receivedAt)), coverage: input.coverage };
   const classified = incoming.map(
-    (item): Classified => ({ ...item, suppression: findSuppression(rules, toReceived(item.alert, webhook), receivedAt) }),
+    (item): Classified => ({
+      ...item,
+      suppression: findSuppression(rules, toReceived(item.alert, webhook), receivedAt),
+    }),
   );
   for (const item of classified)
     if (item.alert.alarm && item.alert.status === 'firing')

@@ -3,8 +3,8 @@ import pMap from 'p-map';
 import type { Selection } from '../../contracts/alerts/suppression.ts';
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import type { SilencePreview } from '../../contracts/api/lifecycle.ts';
-import type { Instant } from '../../contracts/common/time.ts';
 import type { User } from '../../contracts/auth/user.ts';
+import type { Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import { getProjectLimit } from '../../contracts/tenancy/project.ts';
@@ -54,7 +54,9 @@ export async function listIncidentSilences(
     const { id, createdBy, comment, endsAt, weekly } = silence;
     const count = candidates.filter((candidate) => isSelected(silence, candidate)).length;
     // A silence belongs to no project, so its comment can be about another.
-    return count > 0 ? { id, createdBy, endsAt, weekly, alerts: count, ...(!getProjectLimit(viewer) && { comment }) } : [];
+    return count > 0
+      ? { id, createdBy, endsAt, weekly, alerts: count, ...(!getProjectLimit(viewer) && { comment }) }
+      : [];
   });
 }
 

@@ -38,7 +38,9 @@ export async function selectBestPlan(ports: SelectionPorts, options: SelectOptio
   const earlier = isFromRules && !options.isFollowUp ? [] : await listSpentFixes(ports.store, incident);
   // Unless this investigation follows the refusal at once, a user may have removed its reason.
   const tried = earlier.filter(({ result }) => options.isFollowUp || result !== 'refused');
-  const rejected = (await loadRejectedFixes(ports.store, incident)).flatMap(toSpentFixes).filter(({ plan }) => plan.action.id !== asked);
+  const rejected = (await loadRejectedFixes(ports.store, incident))
+    .flatMap(toSpentFixes)
+    .filter(({ plan }) => plan.action.id !== asked);
   const spent = [...tried, ...rejected];
   const sendLogs = await maySendLogs(ports.settings, incident.tenant);
   const findObstacle = (plan: Plan) =>

@@ -44,7 +44,9 @@ export const executionHandlers = defineHandlers('executions', {
     const at = clock.now();
     const origin: Origin = { at, actor: { kind: 'user', id: by } };
     const reason = `${by} requested ${body.dryRun ? 'a dry run of ' : ''}runbook ${name}`;
-    const input = { runbook: { name, params, by, ...(version && { version }), ...(body.dryRun && { isDryRun: true }) } };
+    const input = {
+      runbook: { name, params, by, ...(version && { version }), ...(body.dryRun && { isDryRun: true }) },
+    };
     await commit(store, { tenant, incident }, async () => {
       if (body.incident !== undefined) {
         const stored = await requireIncident(store, { tenant, incident });

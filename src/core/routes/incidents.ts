@@ -31,7 +31,10 @@ export const incidentHandlers = defineHandlers('incidents', {
       return proposal ? toApprovalDetails(request, proposal, details.incident, { operations, viewer: user.id }) : [];
     });
     const silences = await listIncidentSilences(store, details, user, ports.clock.now());
-    return ok({ ...omitObjectedCommands(details, requests), ...(silences.length > 0 && { silences }) }, { etag: `"${head.rev}"` });
+    return ok(
+      { ...omitObjectedCommands(details, requests), ...(silences.length > 0 && { silences }) },
+      { etag: `"${head.rev}"` },
+    );
   },
   'get-incident-approvals': async ({ store }, { user, params }) => {
     const { tenant } = user;

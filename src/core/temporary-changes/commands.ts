@@ -60,7 +60,12 @@ async function buildCommand(
   return buildEnd(stored, { type, by: origin.actor.id, note }, origin);
 }
 
-async function assign(store: Store, stored: Stored<TemporaryChange>, { user: owner, base }: Extract<TemporaryChangeCommand, { command: 'assign' }>, origin: Origin): Promise<Update> {
+async function assign(
+  store: Store,
+  stored: Stored<TemporaryChange>,
+  { user: owner, base }: Extract<TemporaryChangeCommand, { command: 'assign' }>,
+  origin: Origin,
+): Promise<Update> {
   const change = stored.value;
   const { tenant, incident, id: name, owner: value = null } = change;
   if (owner === value) return { writes: [], log: [] };

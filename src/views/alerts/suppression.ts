@@ -16,7 +16,8 @@ export const formatSilence = (silence: Silence): string =>
 /** Says who has silenced the alerts of an incident, and for how long. */
 export const describeSilences = ({ silences = [], alerts }: Pick<IncidentDetails, 'silences' | 'alerts'>): string[] =>
   silences.map(({ createdBy, alerts: count, weekly, endsAt, comment }) => {
-    const which = count < alerts.length ? `${count} of its ${alerts.length} alerts` : count > 1 ? 'its alerts' : 'its alert';
+    const which =
+      count < alerts.length ? `${count} of its ${alerts.length} alerts` : count > 1 ? 'its alerts' : 'its alert';
     const period = `${weekly ? `every ${formatWeekly(weekly)}, ` : ''}until ${formatUtcMinute(endsAt)}`;
     return addPeriod(`${createdBy} has silenced ${which} ${period}${comment ? `: ${comment}` : ''}`);
   });

@@ -144,7 +144,6 @@ test('every form asks before it discards input, submits once and keeps what a se
     expect(await submitTwice(mine, submit, route)).toBe(412);
     await see(mine.page, 'This was removed in the meantime');
   }
-
 });
 
 test('a refused value is explained at its field, in the words of the form', async () => {

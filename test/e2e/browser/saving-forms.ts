@@ -63,14 +63,28 @@ export function listSavingForms({ target, prometheus, git, incident }: Surroundi
     open: [open],
     submit,
   });
-  const remove = (route: RouteId, name: string, submit: string, edit: RouteId, input: Input, path: string): SavingForm => ({
+  const remove = (
+    route: RouteId,
+    name: string,
+    submit: string,
+    edit: RouteId,
+    input: Input,
+    path: string,
+  ): SavingForm => ({
     route,
     page: integrations,
     open: [`Remove ${name}`],
     submit,
     input: {},
     theirs: { ...update(edit, integrations, name), input },
-    stored: [path, { items: expect.not.arrayContaining([expect.toBeOneOf([{ name }, { id: name }].map((key) => expect.objectContaining(key)))]) }],
+    stored: [
+      path,
+      {
+        items: expect.not.arrayContaining([
+          expect.toBeOneOf([{ name }, { id: name }].map((key) => expect.objectContaining(key))),
+        ]),
+      },
+    ],
   });
   const activate = (version: number) => ({
     route: 'activate-runbook' as const,
@@ -350,13 +364,33 @@ export function listSavingForms({ target, prometheus, git, incident }: Surroundi
       theirs: { open: ['Suspend acme'], input: {}, submit: 'Suspend tenant' },
       stored: ['tenants/acme', { suspended: true }],
     },
-    add('put-channel', integrations, 'Add channel', { Name: 'old', Type: { option: 'teams' }, 'Workflows webhook URL': target }, 'channels/old'),
+    add(
+      'put-channel',
+      integrations,
+      'Add channel',
+      { Name: 'old', Type: { option: 'teams' }, 'Workflows webhook URL': target },
+      'channels/old',
+    ),
     remove('delete-channel', 'old', 'Remove channel', 'put-channel', { 'An incident was closed': true }, 'channels'),
     remove('delete-connection', 'api', 'Remove connection', 'put-connection', { 'Test path': '/' }, 'connections'),
     remove('delete-credential', 'flags', 'Remove credential', 'put-credential', { Value: 'new' }, 'credentials'),
     remove('remove-webhook', 'prod', 'Remove alert source', 'update-webhook', { Mapping: '' }, 'webhooks'),
-    remove('delete-evidence-source', 'metrics', 'Remove evidence source', 'put-evidence-source', { Clusters: '' }, 'evidence-sources'),
-    remove('disconnect-repository', 'deploy', 'Remove repository', 'connect-repository', { Mappings: '' }, 'repositories'),
+    remove(
+      'delete-evidence-source',
+      'metrics',
+      'Remove evidence source',
+      'put-evidence-source',
+      { Clusters: '' },
+      'evidence-sources',
+    ),
+    remove(
+      'disconnect-repository',
+      'deploy',
+      'Remove repository',
+      'connect-repository',
+      { Mappings: '' },
+      'repositories',
+    ),
     {
       route: 'delete-manifest',
       page: '/services/shop',

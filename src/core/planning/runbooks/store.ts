@@ -1,4 +1,9 @@
-import type { ActivateRunbookRequest, RunbookDetails, SavedRunbook, SaveRunbookRequest } from '../../../contracts/api/runbooks.ts';
+import type {
+  ActivateRunbookRequest,
+  RunbookDetails,
+  SavedRunbook,
+  SaveRunbookRequest,
+} from '../../../contracts/api/runbooks.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import { type Actor, tenantLogId } from '../../../contracts/incidents/audit-log.ts';

@@ -112,13 +112,16 @@ export async function deleteManifest(
   name: string,
   precondition?: Precondition,
 ): Promise<StoredManifest> {
-  return commit<StoredManifest>(store, { tenant, incident: tenantLogId }, async () => {
-    const stored = await requireManifest(store, { tenant, manifest: name });
+  const load = () => requireManifest(store, { tenant, manifest: name });
+  const { value } = await load();
+  await commit(store, { tenant, incident: tenantLogId }, async () => {
+    const stored = await load();
     await assertVersion(store, precondition, { tenant, type: 'service manifest', name, etag: toEtag(stored) });
     return {
-      output: stored.value,
+      output: null,
       writes: [deleteItem(stored)],
       log: [{ at: clock.now(), actor: { kind: 'user', id }, event: 'manifest_deleted', subject: name, detail: {} }],
     };
   });
+  return value;
 }

@@ -109,7 +109,9 @@ test.for(['before', 'after'])('a fix that was rejected %s its value was entered 
   }
   const first = when === 'after' ? await enterValue() : await next();
   await server.decide(first, { as: 'ada', body: { verdict: 'rejected', planHash: first.planHash } });
-  await server.until('an escalation', async () => (await server.incidents()).find(({ status }) => status === 'escalated'));
+  await server.until('an escalation', async () =>
+    (await server.incidents()).find(({ status }) => status === 'escalated'),
+  );
 
   const { controls = [] } = await get<IncidentDetails>(server, `incidents/${first.incident}`);
   const body = { type: 'plan', id: controls[0]?.id };

@@ -59,7 +59,10 @@ export async function selectRunbook(
     }
     const { proposal } = draft;
     if (request?.version !== undefined && request.version !== proposal.plan.runbook?.version)
-      return { proposal: undefined, refusals: [`version ${request.version} of runbook ${request.name} is no longer active`] };
+      return {
+        proposal: undefined,
+        refusals: [`version ${request.version} of runbook ${request.name} is no longer active`],
+      };
     if (request !== undefined) return { proposal, refusals };
     const ranked = rankPlans([{ plan: proposal.plan }], await loadHistory(ports, getProblem(proposal), options));
     refusals.push(...ranked.refusals.map((reason) => `runbook ${runbook.name} was skipped, because ${reason}`));
