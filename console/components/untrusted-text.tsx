@@ -54,7 +54,7 @@ interface ParagraphProps {
   text: string;
   maxLength?: number;
   /**
-   * `message` renders only backticks. Never use `markdown` for a model's output, because it could put data into a link.
+   * `message` renders only backticks and local times. Never use `markdown` for a model's output, because it could put data into a link.
    */
   format?: 'plain' | 'message' | 'markdown';
 }
@@ -64,7 +64,10 @@ export function Paragraph({ text, maxLength = maxDisplayLength, format = 'plain'
   const [limit, setLimit] = useState(maxLength);
   const visible = toDisplayText(text.replace(/\n{3,}/g, '\n\n'), limit);
   const shown = visible.omitted > 0 ? `${visible.text}… ` : visible.text;
-  const plain = <bdi className="mg-message">{format === 'plain' ? shown : renderCode(shown)}</bdi>;
+  const localized = useLocalTimes(shown);
+  const plain = (
+    <bdi className="mg-message">{format === 'plain' ? shown : renderCode(format === 'message' ? localized : shown)}</bdi>
+  );
   return (
     <div className="mg-paragraph">
       {format === 'markdown' ? (

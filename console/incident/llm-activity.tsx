@@ -1,5 +1,6 @@
 import type { ReactNode } from 'react';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import type { AgentStep } from '../../src/contracts/llm/investigation.ts';
 import { useConversations } from '../api/llm.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
 import { LlmCalls } from '../llm/calls.tsx';
@@ -15,6 +16,9 @@ export function LlmActivity({ details: { incident, reasoning } }: { details: Inc
   // The incident keeps the steps of its last investigation after the conversations have been deleted.
   const kept = conversations?.length === 0 ? reasoning?.investigation : undefined;
   const notes = reasoning?.notes.filter(({ level }) => level === 'info') ?? [];
+  // The reason of an answer is its summary, which the triage has above the steps.
+  const omitSummary = (steps: readonly AgentStep[]) =>
+    steps.map((step) => (step.reason === reasoning?.triage?.summary ? { ...step, reason: '' } : step));
   return (
     <>
       {notes.length > 0 && <ReasoningNotes notes={notes} />}
@@ -25,6 +29,7 @@ export function LlmActivity({ details: { incident, reasoning } }: { details: Inc
           incident={incident.id}
           title={`Agent steps, ${formatTimestamp(conversation.startedAt)}`}
           {...conversation}
+          steps={omitSummary(conversation.steps)}
         />
       ))}
       {kept && (
@@ -32,7 +37,7 @@ export function LlmActivity({ details: { incident, reasoning } }: { details: Inc
           incident={incident.id}
           title="Agent steps"
           status={kept.status}
-          steps={kept.steps.map(({ observation: _deleted, ...step }) => step)}
+          steps={omitSummary(kept.steps).map(({ observation: _deleted, ...step }) => step)}
         />
       )}
       <LlmCalls incident={incident.id} isInvestigating={isInvestigating} />

@@ -66,7 +66,7 @@ const listPlans = ({ proposals, remediations, operations }: IncidentDetails): Fi
     .map((proposal) => ({ title: proposal.plan.title, action: proposal.plan.action.id, proposal }));
 
 function listOffers(details: IncidentDetails, now: string): Fix[] {
-  const { incident, controls = [] } = details;
+  const { incident, proposals, controls = [] } = details;
   const pending = listPendingApprovals(details, now).filter(({ kind }) => kind !== 'confirmation');
   const alternatives = pending.flatMap((replaces) =>
     replaces.alternatives.map(({ id, title, action, solution, opinion, level }) => {
@@ -88,7 +88,9 @@ function listOffers(details: IncidentDetails, now: string): Fix[] {
     .flatMap(({ id, title, action }) => {
       if (action && rollbacks.some((workload) => isCoveredByRollback(action, workload))) return [];
       const note = action?.onRequest && 'Mendgate does not recommend this, but plans it if you ask.';
-      return { title, note, action: action?.id, offer: { id } };
+      // A plan that asks for a value has another title than its action, and would be listed twice.
+      const asking = action?.inputs && proposals.find(({ plan }) => plan.inputs && plan.action.id === action.id);
+      return { title: asking?.plan.title ?? title, note, action: action?.id, offer: { id } };
     });
   return [...alternatives, ...requestable];
 }

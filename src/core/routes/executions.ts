@@ -170,7 +170,7 @@ async function checkRequest(
     throw new MendgateError(
       'InvalidInput',
       `runbook ${runbook} needs ${missing.join(', ')}`,
-      'Give these, or an incident to take them from.',
+      'Give what is missing, or an incident to take it from.',
     );
   return definition;
 }

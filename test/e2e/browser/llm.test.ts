@@ -20,8 +20,9 @@ test('model output is labeled and shown as plain text, with its prompts and cost
   const { page } = await browser.open();
   await signInToConsole(page, server);
   await page.goto(`${server.address}/incidents/${incident}/timeline`);
-  await expectLabeledPlainText(page, 'The cart pods keep restarting.');
+  // The steps load last, and must not repeat the summary.
   await page.getByText(/1\. Read .*cart/).waitFor();
+  await expectLabeledPlainText(page, 'The cart pods keep restarting.');
   await page.getByRole('tab', { name: 'Overview' }).click();
   await expectLabeledPlainText(page, 'Reduce the cache size.');
 
