@@ -66,7 +66,9 @@ export function Paragraph({ text, maxLength = maxDisplayLength, format = 'plain'
   const shown = visible.omitted > 0 ? `${visible.text}… ` : visible.text;
   const localized = useLocalTimes(shown);
   const plain = (
-    <bdi className="mg-message">{format === 'plain' ? shown : renderCode(format === 'message' ? localized : shown)}</bdi>
+    <bdi className="mg-message">
+      {format === 'plain' ? shown : renderCode(format === 'message' ? localized : shown)}
+    </bdi>
   );
   return (
     <div className="mg-paragraph">

@@ -36,6 +36,7 @@ function listDialogs(change: TemporaryChange, navigate: (path: string) => void):
       children: <InlineText text={`The owner of "${title}" gets its reminders.`} maxLength={1000} />,
     };
   }
+  const assign = (onClose: () => void) => <EditDialog title="Assign the change" load={loadOwner} onClose={onClose} />;
   return {
     Undo:
       isUndoable &&
@@ -65,7 +66,7 @@ function listDialogs(change: TemporaryChange, navigate: (path: string) => void):
       ({ until = '', timeZone = 'UTC' }) => send({ command: 'postpone', until: parseTypedTime(until, timeZone) }),
       ({ timeZone }) => [{ ...timeField('until', 'Next reminder', timeZone), required: true }, timeZoneField()],
     ),
-    Assign: (onClose) => <EditDialog title="Assign the change" load={loadOwner} onClose={onClose} />,
+    Assign: assign,
   };
 }
 
