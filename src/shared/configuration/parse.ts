@@ -40,10 +40,6 @@ export function parseConfiguration(text: string, file: string, defaults?: Defaul
   );
 }
 
-/** Like {@link parseConfiguration}, for a value that is already parsed. Its problems have `origin` in place of a line. */
-export const parseConfigurationValue = (value: unknown, origin: string, defaults?: DefaultConfig): ConfigurationFile =>
-  readValue(value, defaults, () => origin);
-
 function readValue(value: unknown, defaults: DefaultConfig | undefined, locate: (problem: Problem) => string) {
   /** The channel that declares each credential, if the document does not list the credential itself. */
   const channels = new Map<unknown, string>();

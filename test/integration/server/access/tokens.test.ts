@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { CreateTokenResponse } from '../../../../src/contracts/api/auth.ts';
 import { routes } from '../../../../src/contracts/api/routes/registry.ts';
-import { TokenScope } from '../../../../src/contracts/auth/scopes.ts';
+import { configurationReads, TokenScope } from '../../../../src/contracts/auth/scopes.ts';
 import type { SettingName } from '../../../../src/contracts/config/settings.ts';
 import { tenantLogId } from '../../../../src/contracts/incidents/audit-log.ts';
 import { expectProblem, type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
@@ -83,7 +83,8 @@ test('is limited to its scopes on every route, and no scope can vote or manage a
     if (scope === 'read') continue;
     const path = route.path.replaceAll(':', '');
     expect((await server.send(route.method, path, reader)).status, route.id).toBe(403);
-    expect((await server.send(route.method, path, full)).status === 403, route.id).toBe(scope === undefined);
+    const isDenied = scope === undefined && !configurationReads.includes(route.id);
+    expect((await server.send(route.method, path, full)).status === 403, route.id).toBe(isDenied);
   }
 });
 

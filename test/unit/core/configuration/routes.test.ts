@@ -27,6 +27,7 @@ const exceptions: Record<string, (RouteId | `all of ${RouteGroup}`)[]> = {
   ],
   'tests, checks or runs something': [
     'enhance-probe-run',
+    'find-latest-release',
     'preview-silence',
     'replay-policy',
     'simulate-policy',
