@@ -1,6 +1,5 @@
 import { type Alert, Severity } from '../../contracts/alerts/alert.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { isReleaseAlert } from '../../contracts/releases/release.ts';
 import type { PolicyDoubt } from '../../contracts/remediation/policy-grounds.ts';
 import { truncateText } from '../../text/text.ts';
 import { findReason, incidentReasons } from '../../views/remediation/approval-reasons.ts';
@@ -12,7 +11,7 @@ import { type ApprovalRules, conclude, type DecisionInput, type Stage } from './
 export const applySafeguards: Stage = (decision, rules, input) => {
   const { circumstances } = input;
   if (circumstances === undefined) return decision;
-  const { incident, alerts, hasFailedFix, lapse, unownedTarget } = circumstances;
+  const { incident, alerts, hasFailedFix, isReleaseOnly, lapse, unownedTarget } = circumstances;
   const { assumption } = incident.located ?? {};
   const { isSuggested = false } = input.facts;
   const doubts = [
@@ -36,7 +35,7 @@ export const applySafeguards: Stage = (decision, rules, input) => {
     // A failed fix causes alerts, and alerts cause investigations. That must not become a loop.
     failedFix: hasFailedFix,
     // The policy was written for the problems that a team alerts on.
-    releaseOnly: alerts.length > 0 && alerts.every(isReleaseAlert),
+    releaseOnly: isReleaseOnly,
   });
   // A member of a project must not get around a tenant-wide approver by requesting a runbook that the policy allows.
   const why = doubt ?? (unownedTarget && ({ type: 'unownedTarget', target: unownedTarget } as const));

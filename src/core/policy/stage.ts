@@ -53,6 +53,8 @@ interface Circumstances {
   incident: Incident;
   alerts: readonly Alert[];
   hasFailedFix: boolean;
+  /** Set if it has the alert about a release, and no other alert fires. */
+  isReleaseOnly: boolean;
   /** Why an earlier approval of the plan no longer counts. */
   lapse: string | undefined;
   /** Something that a requested runbook changes although no project owns it. */

@@ -1,6 +1,7 @@
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { type Episode, hasFailed } from '../../../contracts/learning/episode.ts';
+import { isReleaseAlert } from '../../../contracts/releases/release.ts';
 import type { Proposal, Remediation } from '../../../contracts/remediation/remediation.ts';
 import { loadEpisodes } from '../../learning/memory.ts';
 import { loadTrackRecord } from '../../learning/track-record.ts';
@@ -47,9 +48,15 @@ export async function loadDecisionInput(
   const alerts = await loadItems(store, schemas.alert, incidentPartition(tenant, id), prefixes.alert);
   const stored = incident.investigation === undefined ? [] : await loadRemediations(store, incident);
   const remediations = stored.map(({ value }) => value).filter(({ endedAt }) => isEarlier(endedAt));
+  // An incident keeps the alerts that have resolved, and those do not report the problem of a later release.
+  const hasOtherAlert = alerts.some(
+    ({ value: { alert, resolvedAt } }) =>
+      !isReleaseAlert(alert) && (resolvedAt === undefined || !isEarlier(resolvedAt)),
+  );
   const circumstances = {
     incident,
     alerts: alerts.map(({ value }) => value.alert),
+    isReleaseOnly: !hasOtherAlert && alerts.some(({ value }) => isReleaseAlert(value.alert)),
     hasFailedFix: hasFailedFix(incident, episodes, remediations),
     lapse: proposal.previousLapse,
     unownedTarget: facts.chosen?.isRequested ? await findUnownedTarget(store, incident, proposal.plan) : undefined,

@@ -60,6 +60,7 @@ export function buildCase(...parts: Situation[]): [ApprovalRules, DecisionInput]
         incident: merge('incident') as Incident,
         alerts,
         hasFailedFix: false,
+        isReleaseOnly: false,
         lapse: undefined,
         unownedTarget: undefined,
         ...merge('circumstances'),
