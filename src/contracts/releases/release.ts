@@ -11,6 +11,7 @@ const text = z.string();
 /**
  * Why a release is `worse`:
  * - `requests`: clearly more requests fail, or are slow, than before it.
+ * - `rejections`: it rejects requests that it served before, such as with the status 404.
  * - `rollout`: its pods or tasks crash, or do not become ready.
  *
  * Why it is `not_measured`:
@@ -19,6 +20,7 @@ const text = z.string();
  * - `no_baseline`: it fails, and nothing shows how it worked before.
  * - `was_failing`: it fails as it did before.
  * - `disturbed`: it fails, and so does a dependency or a control.
+ * - `clients_failing`: a caller fails, or more requests are rejected, but nothing shows that the release is why.
  * - `unreadable`: a source cannot be read, or no longer reports its requests.
  * - `inconclusive`: the measurements showed neither by the deadline.
  * - `not_running`: it is deleted, paused or scaled to zero.
@@ -29,12 +31,14 @@ const text = z.string();
  */
 export const ReleaseReason = z.enum([
   'requests',
+  'rejections',
   'rollout',
   'no_metrics',
   'no_traffic',
   'no_baseline',
   'was_failing',
   'disturbed',
+  'clients_failing',
   'unreadable',
   'inconclusive',
   'not_running',
@@ -97,6 +101,8 @@ export const StoredRelease = JudgedRelease.omit({ incident: true }).extend({
   wasHealthy: z.boolean().optional(),
   /** Set if it changes a pod template, an alias or a task definition. Other changes may not be loaded at once. */
   rollsOut: z.boolean(),
+  /** Set if the alert about an earlier release went on firing. Until this one is loaded, the failures are that one's. */
+  followsWorse: z.literal(true).optional(),
   /** The Git commit that Argo CD or Flux applied. */
   commit: text.optional(),
   /** The changes of earlier releases that had no effect or no verdict before this one. They share a verdict of `worse`. */

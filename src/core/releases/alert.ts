@@ -53,7 +53,7 @@ function buildAlert(release: StoredRelease, status: Alert['status']): Alert {
 
 /** While a rollout is stuck, the earlier pods can go on serving. */
 const affectsUsers = ({ reason, verification }: StoredRelease): boolean =>
-  reason === 'requests' ||
+  reason !== 'rollout' ||
   (verification?.indicators ?? []).some(
     ({ relation, kind, measurements }) =>
       relation === 'affected' && kind === 'availability' && measurements.at(-1)?.value === 1,

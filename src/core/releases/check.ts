@@ -69,6 +69,8 @@ export async function checkRelease(
   if (!isPending)
     return isHealthyAgain(verification, release.fixedAt !== undefined) ? { ...checked, resolvedAt: now } : checked;
   const judgment = judgeRelease(verification, standing === 'loaded');
+  if (judgment.verdict === 'worse' && release.followsWorse && standing !== 'loaded')
+    return endRelease(checked, 'not_loaded', now);
   return judgment.verdict === 'pending' ? checked : { ...checked, ...judgment, decidedAt: now };
 }
 
@@ -111,7 +113,7 @@ function createContext(run: Run, release: StoredRelease, others: readonly Resour
     subject: { id, tenant, project, cluster, createdAt: at, release: { ...release, others } },
     now,
     cluster: reader,
-    readAwsState: () => (state ??= collectAwsState(aws, { resource, at: now, session })),
+    readAwsState: () => (state ??= collectAwsState(aws, { resource, at: now, session, isForRelease: true })),
   };
 }
 

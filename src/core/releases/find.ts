@@ -162,6 +162,7 @@ function createRelease(
     comparedWith: getEarlier(recent?.comparedWith ?? startedAt, startedAt),
     wasHealthy: (recent ?? change).wasHealthy,
     rollsOut: startsRollout(change),
+    ...(predecessors.some(isOpen) && { followsWorse: true }),
     commit,
     earlierChanges: unjudged
       .flatMap(({ earlierChanges, changes }) => [...earlierChanges, ...changes])

@@ -1,15 +1,32 @@
 // What the assessment of a verification means for a release. docs/concepts/verification.md has the same rows.
 
 import type { ReleaseJudgment, ReleaseReason } from '../../contracts/releases/release.ts';
-import type { Measurement, Verification } from '../../contracts/remediation/verification.ts';
+import type { Indicator, Measurement, Verification } from '../../contracts/remediation/verification.ts';
 import { getDeadline } from '../execution/verification/assess.ts';
 import { findDisturbance } from '../execution/verification/controls.ts';
-import { type Course, isUnreadable, listCourses, selectSlots, wasGood } from '../execution/verification/course.ts';
+import {
+  type Course,
+  isOfRejections,
+  isUnreadable,
+  listCourses,
+  selectSlots,
+  wasGood,
+} from '../execution/verification/course.ts';
 import { listHarmed } from '../execution/verification/harm.ts';
 import { describeProblem, describeProblems } from '../execution/verification/messages.ts';
 import { getRemainingSeconds, getRun, hasPassed } from '../execution/verification/rule.ts';
+import { getChanceOfFailures } from '../execution/verification/significance.ts';
 import { getUsualShare, hasUnusualFailures } from '../execution/verification/slots.ts';
-import { count, isBad, selectLastRun, selectSince, sumSeconds, sumTotals } from '../execution/verification/timeline.ts';
+import {
+  count,
+  isBad,
+  isConclusive,
+  selectBefore,
+  selectLastRun,
+  selectSince,
+  sumSeconds,
+  sumTotals,
+} from '../execution/verification/timeline.ts';
 
 const pending: ReleaseJudgment = { verdict: 'pending' };
 
@@ -19,10 +36,14 @@ const notMeasured = (reason: ReleaseReason, problems: readonly Course[] = []): R
   ...(problems.length > 0 && { problem: describeProblems(problems) }),
 });
 
-const listAffected = (verification: Verification): Course[] =>
-  listCourses(verification).filter(({ indicator }) => indicator.relation === 'affected');
+/** Fewer requests are served if chance explains the fall less often than this. */
+const fallChance = 0.001;
+
+const listRelated = (verification: Verification, relation: Indicator['relation']): Course[] =>
+  listCourses(verification).filter(({ indicator }) => indicator.relation === relation);
 const isOfRequests = ({ indicator }: Course): boolean => indicator.kind === 'requests';
 const isBadNow = ({ now }: Course): boolean => now === 'bad';
+const isNotGood = ({ now }: Course): boolean => now !== 'good';
 
 /**
  * Judges a release by its latest check.
@@ -30,19 +51,69 @@ const isBadNow = ({ now }: Course): boolean => now === 'bad';
  * @param isLoaded - Whether all that serves requests is known to have the release. Otherwise, it cannot be healthy.
  */
 export function judgeRelease(verification: Verification, isLoaded: boolean): ReleaseJudgment {
-  const { verdict, rollout, settings } = verification;
-  const affected = listAffected(verification);
-  if (verdict === 'worse') return describeHarm(listHarmed(affected, verification));
-  if (verdict === 'unverified') return explainUnverified(verification, affected);
-  const judgment =
-    verdict === 'pending'
-      ? pending
-      : verdict === 'still_failing'
-        ? judgeFailure(verification, affected.filter(isBadNow), affected)
-        : judgeWork(verification, affected.filter(isOfRequests), isLoaded);
-  const isOverdue = rollout.waitedSeconds >= getDeadline(verification) + settings.stabilityWindowSeconds;
-  const problems = affected.filter(({ now }) => now !== 'good');
-  return judgment.verdict === 'pending' && isOverdue ? notMeasured('inconclusive', problems) : judgment;
+  const affected = listRelated(verification, 'affected');
+  const judgment = judgeAssessment(verification, affected, isLoaded);
+  const isOverdue = verification.rollout.waitedSeconds >= getLimit(verification);
+  return judgment.verdict === 'pending' && isOverdue
+    ? notMeasured('inconclusive', affected.filter(isNotGood))
+    : judgment;
+}
+
+/** Returns for how many seconds after its rollout a release can be pending. */
+const getLimit = (verification: Verification): number =>
+  getDeadline(verification) + verification.settings.stabilityWindowSeconds;
+
+function judgeAssessment(verification: Verification, affected: readonly Course[], isLoaded: boolean): ReleaseJudgment {
+  const callers = listRelated(verification, 'neighbor').filter(isOfRequests);
+  const harmedCallers = callers.flatMap((caller) => listHarmed([caller], verification));
+  switch (verification.verdict) {
+    case 'pending':
+      return pending;
+    case 'worse':
+      return judgeHarm(verification, listHarmed(affected, verification), harmedCallers);
+    case 'unverified':
+      return explainUnverified(verification, affected);
+    case 'still_failing':
+      return judgeFailure(verification, affected.filter(isBadNow), affected);
+    default: {
+      const work = affected.filter((course) => isOfRequests(course) && !isOfRejections(course));
+      const judgment = judgeWork(verification, work, isLoaded);
+      if (judgment.verdict !== 'healthy') return judgment;
+      if (harmedCallers.length > 0) return notMeasured('clients_failing', harmedCallers);
+      const mayBeHarmed = (caller: Course) => isBadNow(caller) && caller.before.at(-1)?.is === 'good';
+      return callers.some(mayBeHarmed) ? pending : judgment;
+    }
+  }
+}
+
+/** A scanner is rejected too. Rejections are harm only if they take the place of served requests, or a caller fails. */
+function judgeHarm(
+  verification: Verification,
+  harmed: readonly Course[],
+  harmedCallers: readonly Course[],
+): ReleaseJudgment {
+  const failed = harmed.filter((course) => !isOfRejections(course));
+  if (failed.length > 0 || harmed.length === 0) return describeHarm(failed);
+  if (harmedCallers.length > 0 || harmed.some(replacesWork))
+    return { verdict: 'worse', reason: 'rejections', problem: describeProblems(harmed) };
+  return hasHadTime(verification, harmed) ? notMeasured('clients_failing', harmed) : pending;
+}
+
+/** Whether the served requests have clearly fallen, by at least half as many as the rejected ones have risen. */
+function replacesWork({ indicator, counted }: Course): boolean {
+  function measure(timeline: readonly Measurement[]) {
+    const slots = timeline.filter(isConclusive);
+    const { total, failed } = count(slots);
+    return { served: total - failed, rejected: failed, seconds: sumSeconds(slots) };
+  }
+  const [before, after] = [measure(selectBefore(indicator.measurements)), measure(counted)];
+  const getRise = (key: 'served' | 'rejected') => after[key] / after.seconds - before[key] / before.seconds;
+  // At an unchanged rate, each served request is from before the release with the share of that time.
+  const chance = getChanceOfFailures(
+    { total: before.served + after.served, failed: before.served },
+    before.seconds / (before.seconds + after.seconds),
+  );
+  return chance < fallChance && -getRise('served') >= getRise('rejected') / 2;
 }
 
 function describeHarm(harmed: readonly Course[]): ReleaseJudgment {
@@ -53,13 +124,12 @@ function describeHarm(harmed: readonly Course[]): ReleaseJudgment {
 
 function explainUnverified(verification: Verification, affected: readonly Course[]): ReleaseJudgment {
   const control = verification.reason === 'disturbed' ? findDisturbance(verification)?.control : undefined;
+  // A failure that outlasts a disturbance is the release's own.
+  if (control?.measurements.at(-1)?.is === 'good') return pending;
   if (control)
     return { ...notMeasured('disturbed'), problem: describeProblem(control, selectSince(control.measurements, 0)) };
   if (verification.reason === 'unreadable') return notMeasured('unreadable', affected.filter(isUnreadable));
-  return notMeasured(
-    'inconclusive',
-    affected.filter(({ now }) => now !== 'good'),
-  );
+  return notMeasured('inconclusive', affected.filter(isNotGood));
 }
 
 /** A source needs some time to report new pods, and its first slots are too few to tell. */
@@ -95,8 +165,7 @@ function judgeWork(verification: Verification, requests: readonly Course[], isLo
     return { verdict: 'healthy', requests: countRequests(passed.course) };
   if (!hasHadTime(verification, requests)) return pending;
   if (passed) return isLoaded ? pending : notMeasured('not_loaded');
-  const limit = getDeadline(verification) + settings.stabilityWindowSeconds;
-  if (runs.some((run) => rollout.waitedSeconds + getRemainingSeconds(run) <= limit)) return pending;
+  if (runs.some((run) => rollout.waitedSeconds + getRemainingSeconds(run) <= getLimit(verification))) return pending;
   if (requests.some(({ counted }) => counted.some(isBad))) return pending;
   // Every workload has a log, which need not have its requests.
   const hasSource = requests.some(
@@ -131,7 +200,7 @@ export function isHealthyAgain(verification: Verification, wasFixed: boolean): b
     const hasWork = !hasFailedRequests || hasPassed(getRun({ ...course, before: [], relapses: 0 }, settings));
     return wasFixed && seconds >= settings.stabilityWindowSeconds && hasWork;
   };
-  const measured = listAffected(verification).filter(
+  const measured = listRelated(verification, 'affected').filter(
     (course) => isOfRequests(course) || course.indicator.kind === 'availability',
   );
   return rollout.is === 'complete' && measured.every(hasRecovered);

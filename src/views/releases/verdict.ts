@@ -14,12 +14,14 @@ export const verdictLabels: Record<ReleaseVerdict, string> = {
 
 const reasons: Record<ReleaseReason, string> = {
   requests: 'more requests fail or are slow than before the release',
+  rejections: 'it rejects requests that it served before the release',
   rollout: 'the rollout has failed',
   no_metrics: 'no source counts or logs its requests',
   no_traffic: 'it gets too few requests',
   no_baseline: 'it fails, and nothing shows how it worked before the release',
   was_failing: 'it fails, and already did before the release',
   disturbed: 'it fails, but so does something that the release did not change',
+  clients_failing: 'its clients have had more failures since the release, which may have another cause',
   unreadable: 'its state or its requests cannot be read',
   inconclusive: 'the measurements show neither that it is healthy nor that it is worse',
   not_running: 'it is deleted, paused or scaled to zero',

@@ -16,6 +16,9 @@ import { type TestServerOptions, tenant, webhookSecret } from './test-server.ts'
 /** What is wrong with a release. `first` and `second` are two values of one field, and `other` is in another field. */
 export type Fault = 'first' | 'second' | 'other';
 
+/** How a fault shows. Only `errors` are logged. */
+type Symptom = 'errors' | 'slow' | 'rejections';
+
 export interface ReleasedResource {
   server: HttpTestServer;
   /** Releases the healthy configuration with a fault, or without one. */
@@ -39,6 +42,7 @@ interface AwsResource<S> extends Pick<FakeAccount, 'operations'> {
   /** What CloudTrail records for each write to it. */
   call: { service: string; names: string[]; requestParameters: object };
   release(fault?: Fault): void;
+  symptom?: Symptom;
   getServed(): S;
   isHealthy(served: S): boolean;
   /** Returns a metric for one second in which it serves something. */
@@ -96,6 +100,7 @@ async function startAwsResource<S>(
       .toReversed();
   const listLogEvents = (from: number, to: number) =>
     Array.from({ length: (to - from) / 20_000 }, (_, index) => from + index * 20_000)
+      .filter(() => (resource.symptom ?? 'errors') === 'errors')
       .filter((timestamp) => !resource.isHealthy(findServed(timestamp / 1000)))
       .map((timestamp) => ({ timestamp, message: 'ERROR Invoke Error TypeError: Invalid URL' }));
   const { connection } = await startFakeAws({
@@ -167,7 +172,7 @@ const areHealthy = (variables: Record<string, string> = {}) =>
   Object.entries(healthyVariables).every(([name, value]) => variables[name] === value);
 
 /** Starts a function. With `versions`, it is served through an alias. */
-export const startFunction = (versions?: 'deleted' | 'retained') =>
+export const startFunction = (versions?: 'deleted' | 'retained', symptom: Symptom = 'errors') =>
   startAwsResource((now) => {
     // With an unchanged template, CloudFormation would not bring back a fault that Mendgate has fixed.
     const toTemplate = (fault?: Fault) => ({
@@ -177,6 +182,7 @@ export const startFunction = (versions?: 'deleted' | 'retained') =>
     const { operations, deploy, alias, getServed } = createFakeFunction(toTemplate(), { now, versions });
     return {
       operations,
+      symptom,
       call: {
         service: 'lambda',
         names: ['UpdateFunctionConfiguration', ...(versions ? ['UpdateAlias'] : [])],
@@ -188,13 +194,14 @@ export const startFunction = (versions?: 'deleted' | 'retained') =>
       isHealthy: ({ variables }) => areHealthy(variables),
       measure(name, { version, variables }, { ExecutedVersion = version }) {
         if (ExecutedVersion !== version) return undefined;
+        if (symptom === 'slow') return { Invocations: 5, Errors: 0, Duration: areHealthy(variables) ? 2 : 30 }[name];
         return { Invocations: 5, Errors: areHealthy(variables) ? 0 : 5 }[name];
       },
     };
   });
 
 /** Starts an ECS service behind a load balancer. Each release registers a task definition. */
-export const startService = () =>
+export const startService = (symptom: Symptom = 'errors') =>
   startAwsResource<Record<string, string> | undefined>((now) => {
     const prefix = `arn:aws:ecs:${region}:${account}:`;
     const TargetGroup = 'targetgroup/web/1';
@@ -210,6 +217,7 @@ export const startService = () =>
       });
     deploy('web:1');
     return {
+      symptom,
       call: { service: 'ecs', names: ['UpdateService'], requestParameters: { cluster: 'prod', service: 'web' } },
       alarm: {
         namespace: 'AWS/ApplicationELB',
@@ -219,8 +227,15 @@ export const startService = () =>
       release: (fault) => void deploy(`web:${definitions.push(toVariables(fault))}`),
       getServed: () => getVariables(deployments[0]?.taskDefinition),
       isHealthy: areHealthy,
-      measure: (name, variables) =>
-        ({ RequestCount: 20, HTTPCode_Target_5XX_Count: areHealthy(variables) ? 0 : 15 })[name],
+      measure(name, variables) {
+        const failed = areHealthy(variables) ? 0 : 15;
+        const shown: Record<Symptom, Record<string, number>> = {
+          errors: { HTTPCode_Target_5XX_Count: failed },
+          slow: { TargetResponseTime: 0.002 * (1 + failed) },
+          rejections: { HTTPCode_Target_4XX_Count: 1 + failed },
+        };
+        return name === 'RequestCount' ? 20 : shown[symptom][name];
+      },
       operations: {
         DescribeTargetGroups: () => ({
           TargetGroups: {

@@ -1,6 +1,7 @@
 // A server whose change recorder runs, with a cluster whose workloads a test releases and a source that counts their requests.
 import { expect, onTestFinished } from 'vitest';
 import { buildAppTemplate, type Scenario } from '../../../src/adapters/demo/index.ts';
+import { MendgateError } from '../../../src/contracts/common/errors.ts';
 import { addSeconds, toMillis } from '../../../src/contracts/common/time.ts';
 import type { JudgedRelease } from '../../../src/contracts/releases/release.ts';
 import { withRedactionKey } from '../../../src/core/platform/common/evidence-redactor.ts';
@@ -14,9 +15,9 @@ import { startTestServer } from './http.ts';
 import { type TestServerOptions, tenant } from './test-server.ts';
 
 /** The tag of an image says how it behaves. A version that starts with none of these works. */
-const faults = { failing: '2.0.', slow: '3.0.' };
+const faults = { failing: '2.0.', slow: '3.0.', rejecting: '5.0.' };
 /** A version for each behavior. */
-export const versions = { harmless: '1.5.0', failing: '2.0.0', slow: '3.0.0', crashing: '4.0.0' };
+export const versions = { harmless: '1.5.0', failing: '2.0.0', slow: '3.0.0', crashing: '4.0.0', rejecting: '5.0.0' };
 
 export const history = { tenant, cluster: 'demo' };
 export const toWorkload = (name: string) => ({ kind: 'Deployment', namespace: 'shop', name }) as const;
@@ -60,23 +61,28 @@ export async function startReleaseServer({
   const scenario = buildScenario(moreWorkloads);
   const served: { name: string; from: number; version: string }[] = [];
   const outages: { name: string; from: number; share: number }[] = [];
+  const scans: { name: string; from: number; rate: number }[] = [];
+  let isSourceDown = false;
   /** The requests to the cluster and the source, apart from those of the scheduled read of the history. */
   const reads: string[] = [];
   const findVersion = (name: string, second: number) =>
     served.findLast((item) => item.name === name && item.from <= second)?.version ?? '1.4.2';
 
   const countRequests = createRequestCounter((from, to, name) => {
-    const counts = { total: 0, failed: 0, slow: 0 };
+    if (isSourceDown) throw new MendgateError('Unavailable', 'the source does not answer', 'Check the source.');
+    const counts = { total: 0, failed: 0, slow: 0, rejected: 0 };
     for (let second = Math.round(from); second < Math.round(to); second++) {
       const version = findVersion(name, second);
       const outage = outages.findLast((item) => item.name === name && item.from <= second)?.share ?? 0;
-      counts.total += rate ?? 0;
+      const refused = version.startsWith(faults.rejecting) ? 0.4 * (rate ?? 0) : 0;
+      counts.rejected += refused + (scans.findLast((item) => item.name === name && item.from <= second)?.rate ?? 0);
+      counts.total += (rate ?? 0) - refused;
       counts.failed += (rate ?? 0) * Math.min(1, steadyShare + outage + (version.startsWith(faults.failing) ? 0.2 : 0));
       counts.slow += version.startsWith(faults.slow) ? (rate ?? 0) : 0;
     }
-    const { total, failed, slow } = counts;
+    const { total, failed, slow, rejected } = counts;
     const slowerThan = [0.1, 1, 2.5].map((bound): [number, number] => [bound, slow]);
-    return { ...(!options.lacksRoutes && { route: '/items' }), total, failed, slowerThan };
+    return { ...(!options.lacksRoutes && { route: '/items' }), total, failed, rejected, slowerThan };
   });
   const track =
     <A extends unknown[], R>(read: (...args: A) => R, describe: (...args: A) => string) =>
@@ -160,6 +166,11 @@ export async function startReleaseServer({
     },
     /** From now on, this share of the requests to a workload fails, whatever it runs. */
     fail: (name: string, share: number) => void outages.push({ name, from: getSecond(), share }),
+    /** From now on, a workload also gets this many requests a second that it rejects. */
+    scan: (name: string, rate: number) => void scans.push({ name, from: getSecond(), rate }),
+    stopSource() {
+      isSourceDown = true;
+    },
     /** Waits for the verdict on the latest release of a workload, which must have been made after `since`. */
     waitForVerdict: (name: string, since = ''): Promise<JudgedRelease> =>
       runUntil(`the verdict on ${name}`, async () => {

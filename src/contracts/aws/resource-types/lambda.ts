@@ -185,6 +185,7 @@ export const lambdaFunction: AwsResourceType = {
     IteratorAge: { role: 'backlog', statistic: 'Maximum', unit: 'ms' },
     ConcurrentExecutions: { role: 'usage', statistic: 'Maximum' },
   },
+  releaseSignals: { medianTime: { metric: 'Duration', statistic: 'p50' } },
   otherUnits: [[/Duration$|Latency$|^AsyncEventAge$/, 'ms']],
   settings: {
     ...inVersion,

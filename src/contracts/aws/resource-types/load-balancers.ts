@@ -24,6 +24,10 @@ export const targetGroup: AwsResourceType = {
     TargetResponseTime: { role: 'latency', statistic: 'Average', unit: 's' },
     HealthyHostCount: { role: 'capacity', statistic: 'Minimum' },
   },
+  releaseSignals: {
+    medianTime: { metric: 'TargetResponseTime', statistic: 'p50' },
+    rejections: { metric: 'HTTPCode_Target_4XX_Count', statistic: 'Sum' },
+  },
 };
 
 /** An Application or Network Load Balancer. Its name is `app/NAME/ID` or `net/NAME/ID`. */

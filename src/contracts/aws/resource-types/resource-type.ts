@@ -115,6 +115,8 @@ export interface AwsResourceType {
   /** Set if clients need only its name, so that a setting with that value is a link to it. */
   isCalledByName?: true;
   signals: Readonly<Record<string, Signal>>;
+  /** What is also read to judge a release: the median time of an answer, and the requests that are rejected. */
+  releaseSignals?: Partial<Record<'medianTime' | 'rejections', { metric: string; statistic: 'p50' | 'Sum' }>>;
   /** The units of its other metrics, by a pattern of their names, if a name does not state it. The first match applies. */
   otherUnits?: readonly [RegExp, MetricUnit][];
   /** The settings whose changes are recorded. */

@@ -19,7 +19,7 @@ import { attempt, type Reading } from './reads.ts';
 import { collectBackends } from './targets.ts';
 
 /** What to collect evidence about. */
-export interface AwsCollectOptions {
+export interface AwsCollectOptions extends Pick<Reading, 'isForRelease'> {
   resource: Resource;
   at: Instant;
   /** Identifies the reads in CloudTrail. */

@@ -18,8 +18,9 @@ type Metrics = AwsResourceEvidence['metrics'];
 const maxDiscovered = { alerting: 100, related: 40 };
 
 /** Reads the signals that the resource's type defines. */
-export async function readSignals({ account, evidence, at }: Reading, { ref, state }: Described): Promise<Metrics> {
-  const queries = listMetricQueries(ref, state);
+export async function readSignals(reading: Reading, { ref, state }: Described): Promise<Metrics> {
+  const { account, evidence, at, isForRelease } = reading;
+  const queries = listMetricQueries(ref, state, isForRelease);
   if (queries.size === 0) return {};
   const read = account.readMetrics([...queries.values()], getRange('metrics', at));
   const results = await attempt(evidence, getMetricsSource(ref), read);

@@ -13,6 +13,8 @@ export interface Reading {
   account: AwsReader;
   evidence: AwsEvidence;
   at: Instant;
+  /** Set to read the signals that only the verdict on a release needs. */
+  isForRelease?: boolean;
 }
 
 const limits = { events: 40, otherPatterns: 30, messageLength: 600, traceLength: 20_000 };

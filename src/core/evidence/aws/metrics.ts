@@ -38,13 +38,14 @@ export const formatDimensions = ({ dimensions }: AwsMetric): string =>
 export const toVersionSuffix = (alias: string, version: string): string => ` of ${alias}, version ${version}`;
 
 /** Lists the metrics to collect for a resource, by their key in the evidence. */
-export function listMetricQueries(ref: AwsRef, state: AwsState): Map<string, AwsMetricQuery> {
+export function listMetricQueries(ref: AwsRef, state: AwsState, isForRelease = false): Map<string, AwsMetricQuery> {
   const queries = new Map<string, AwsMetricQuery>();
   const add = (key: string, name: string, statistic: string, dimensions = {}) => {
     const query = buildMetricQuery(ref, state, name, statistic);
     if (query !== undefined) queries.set(key, { ...query, dimensions: { ...query.dimensions, ...dimensions } });
   };
-  for (const [key, { metric = key, statistic }] of Object.entries(findResourceType(ref.kind)?.signals ?? {}))
+  const { signals, releaseSignals } = findResourceType(ref.kind) ?? {};
+  for (const [key, { metric = key, statistic }] of Object.entries({ ...signals, ...(isForRelease && releaseSignals) }))
     add(key, metric, statistic);
   const aliases = state.kind === awsKinds.function ? (state.aliases ?? []) : [];
   for (const alias of aliases)

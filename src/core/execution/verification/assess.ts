@@ -40,7 +40,8 @@ export function assess(evidence: RecoveryEvidence): Assessment {
   const isOverdue = rollout.is === 'running' && rollout.waitedSeconds >= getDeadline(evidence);
 
   const unread = affected.filter((course) => isUnreadable(course) && mayHaveShownFault(course));
-  if (unread.length > 0) return wait(unread, evidence);
+  // No earlier fault can hide in a source of a release, so the harm that another source shows stands.
+  if (unread.length > 0 && !(evidence.isRelease && harmed.length > 0)) return wait(unread, evidence);
   if (harmed.length + failing.length > 0) {
     const problems = describeProblems([...harmed, ...failing]);
     if (isDisturbed) return notVerified('disturbed', `${problems}. ${describeDisturbance(disturbance)}`);
@@ -73,7 +74,8 @@ function assessHealth(courses: readonly Course[], evidence: RecoveryEvidence): A
   const { rollout, settings } = evidence;
   const affected = courses.filter(({ indicator }) => indicator.relation === 'affected');
   if (affected.length === 0) return notVerified('unmeasured', 'nothing measures the result of this plan');
-  const neighbors = courses.filter(({ indicator }) => indicator.relation === 'neighbor');
+  // The callers of a release may always have failed, so its verdict compares them with the time before.
+  const neighbors = evidence.isRelease ? [] : courses.filter(({ indicator }) => indicator.relation === 'neighbor');
   const doubts = [...affected, ...neighbors].filter((course) => !isQuiet(course, settings.stabilityWindowSeconds));
   const [run] = listRunsToConfirm(affected, settings);
   const [otherFault] = courses.filter(({ indicator, now }) => indicator.relation === 'other_fault' && now === 'bad');

@@ -59,6 +59,12 @@ export function listCourses(evidence: RecoveryEvidence, since = 0): Course[] {
 /** Whether an indicator measures the requests that Mendgate itself sends. */
 export const isOwnRequests = ({ indicator }: Course): boolean => indicator.id === ownRequestsId;
 
+/** Starts the ID of an indicator whose failures are the requests that a released service rejects. */
+export const rejectionsPrefix = 'rejections of ';
+
+/** Whether an indicator measures rejected requests. They are no work, and a client alone can cause them. */
+export const isOfRejections = ({ indicator }: Course): boolean => indicator.id.startsWith(rejectionsPrefix);
+
 function showsWorkingFix(course: Course): boolean {
   const { indicator, after, now } = course;
   const succeeds = now === 'good' && selectSlots(after, indicator).at(-1)?.is === 'good';

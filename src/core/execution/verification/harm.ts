@@ -1,7 +1,7 @@
 // Whether a fix has clearly made things worse. Only that starts a rollback unasked.
 
 import type { Measurement, RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
-import { type Course, extendToSlots, selectSlots, wasGood } from './course.ts';
+import { type Course, extendToSlots, isOfRejections, selectSlots, wasGood } from './course.ts';
 import { getChanceOfRise } from './significance.ts';
 import { minFailures } from './slots.ts';
 import { count, isBad, selectBefore, selectFailure, selectSince, sumFailures, sumSeconds } from './timeline.ts';
@@ -17,7 +17,9 @@ const minUnhealthyRise = 0.5;
 
 /** Lists the affected indicators that show harm. */
 export function listHarmed(affected: readonly Course[], evidence: RecoveryEvidence): Course[] {
-  const ended = affected.filter(({ indicator, now }) => indicator.kind === 'requests' && now === 'good');
+  const ended = affected.filter(
+    (course) => course.indicator.kind === 'requests' && course.now === 'good' && !isOfRejections(course),
+  );
   // A rollback would bring back the failures that the fix has ended elsewhere.
   const endedRate = Math.max(0, ...ended.map(({ before }) => getFailuresPerSecond(selectFailure(before))));
   const outweighs = ({ indicator, spell }: Course) =>

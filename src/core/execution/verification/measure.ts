@@ -58,6 +58,7 @@ const targetReaders: Record<string, TargetReader> = {
 /** These measure the watched workloads. */
 const workloadReaders: Record<string, Reader> = {
   'request counts': (round) => readCounts(round, 'affected'),
+  "callers' request counts": async (round) => (round.subject.release ? readCounts(round, 'neighbor') : []),
   logs: (round) => readLogs(round, 'affected', 'neighbor'),
   metrics: ofFix(readMetrics),
 };
@@ -149,11 +150,10 @@ export async function checkRecovery(
   round.rollout = advanceRollout(round.rollout, combineStates(targets.map(({ state }) => state)), round);
 
   if (isMeasurable(context) && round.rollout.effectAt !== undefined) {
-    if (round.mayRecover && subject.plan) await updateWorkloads(round);
+    // Those of a release are selected each time, because more and more of them may be released too.
+    if (round.mayRecover || subject.release) await updateWorkloads(round);
     await runReaders(round, symptomReaders);
     const isFailing = hasRecentFailure(round);
-    // The controls of a release are selected each time, because more and more of them may be released too.
-    if (isFailing && subject.release) await updateWorkloads(round);
     if (isFailing) await readControls(round);
     if (isFailing || round.mayRecover)
       await runReaders(round, {

@@ -234,6 +234,8 @@ export interface RequestSlot {
   total: number;
   /** Those with a server's error or no response. */
   failed: number;
+  /** Those that `total` leaves out, if the source can tell them. */
+  rejected?: number | undefined;
   /** How many requests took longer than each bound of a histogram. */
   slowerThan?: [seconds: number, requests: number][] | undefined;
 }

@@ -5,6 +5,10 @@ import { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { loadIncidentDetails } from '../../../../src/core/incidents/details.ts';
+import { decideProposal } from '../../../../src/core/incidents/proposals/decide.ts';
+import { keys } from '../../../../src/core/platform/store/keys.ts';
+import { loadItem } from '../../../../src/core/platform/store/read.ts';
+import { schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { findAwaitedRelease } from '../../../../src/core/releases/awaited.ts';
 import { listJudgedReleases } from '../../../../src/core/releases/records.ts';
 import type { HttpTestServer } from '../../../support/server/http.ts';
@@ -24,12 +28,12 @@ async function approve(server: HttpTestServer, request: PendingRequest) {
     expect((await server.decide(request, { as, body })).status).toBe(200);
 }
 
-const fire = (server: HttpTestServer, deployment: string) => {
+const fire = (server: HttpTestServer, deployment: string, status = 'firing', startsAt = server.now()) => {
   const labels = { alertname: 'HighErrorRate', namespace: 'shop', deployment, severity: 'critical' };
   return server.deliver({
     version: '4',
-    status: 'firing',
-    alerts: [{ status: 'firing', labels, startsAt: server.now(), annotations: {} }],
+    status,
+    alerts: [{ status, labels, startsAt, annotations: {} }],
   });
 };
 
@@ -56,8 +60,8 @@ test.each([versions.failing, versions.slow])('the revert of only the faulty rele
   ]);
 });
 
-test('the plan needs approval whatever the policy says, while no other alert fires', async () => {
-  const server = await startReleaseServer({
+const startPermissiveServer = () =>
+  startReleaseServer({
     config: (config) => ({
       ...config,
       policy: { ...config.policy, conditions: [], order: [], defaultBand: 'AUTO' },
@@ -67,12 +71,44 @@ test('the plan needs approval whatever the policy says, while no other alert fir
       },
     }),
   });
+
+test('the plan needs approval whatever the policy says, while no other alert fires', async () => {
+  const server = await startPermissiveServer();
   server.release('cart', versions.crashing);
   const request = await server.runUntil('a plan', () => findPendingApproval(server));
   const { proposals } = await loadIncidentDetails(server.ports.store, await server.incident());
   expect(JSON.stringify(proposals.map(({ policy }) => policy))).toContain('releaseOnly');
   expect(server.appliedCount()).toBe(0);
 
+  await approve(server, request);
+  await server.runUntil('the end of the alert', async () => (await server.listReleases())[0]?.resolvedAt, 240);
+});
+
+test('an alert of the team lets the policy decide only while it fires', async () => {
+  const server = await startPermissiveServer();
+  server.release('cart', versions.crashing);
+  await server.runUntil('a plan', () => findPendingApproval(server));
+  const { proposals } = await loadIncidentDetails(server.ports.store, await server.incident());
+  const firedAt = server.now();
+  const doubts: unknown[] = [];
+  for (const status of ['firing', 'resolved']) {
+    await fire(server, 'cart', status, firedAt);
+    await server.tick();
+    const incident = await server.incident();
+    const key = keys.proposal(tenant, incident.id, proposals[0]?.id ?? '');
+    const { value: proposal } = (await loadItem(server.ports.store, schemas.proposal, key)) ?? expect.unreachable();
+    const decision = await decideProposal(server.ports, incident, proposal, server.now());
+    doubts.push(JSON.stringify(decision).includes('releaseOnly'));
+  }
+  expect(doubts).toEqual([false, true]);
+});
+
+test('a release that rejects the requests of its caller is reverted', async () => {
+  const server = await startReleaseServer();
+  server.release('cart', versions.rejecting);
+  server.fail('web', 0.4);
+  const request = await server.runUntil('a plan', () => findPendingApproval(server));
+  expect((await loadPlan(server, request)).target).toMatchObject(toWorkload('cart'));
   await approve(server, request);
   await server.runUntil('the end of the alert', async () => (await server.listReleases())[0]?.resolvedAt, 240);
 });
@@ -105,10 +141,13 @@ test('the alert resolves when the team replaces the release, and fires for a rep
 });
 
 test.each([
-  ['a Lambda function', () => startFunction(), 'change.revert'],
-  ['the alias of a Lambda function', () => startFunction('retained'), 'change.revert'],
-  ['an ECS service', startService, 'change.revert'],
-])('a faulty release of %s is reverted without an alarm', async (_, start, action) => {
+  ['a Lambda function', () => startFunction(), 'requests', 'recovered'],
+  ['the alias of a Lambda function', () => startFunction('retained'), 'requests', 'recovered'],
+  ['an ECS service', () => startService(), 'requests', 'recovered'],
+  ['a Lambda function that is only slow', () => startFunction(undefined, 'slow'), 'requests', 'looks_healthy'],
+  ['an ECS service that is only slow', () => startService('slow'), 'requests', 'looks_healthy'],
+  ['an ECS service that answers with 404', () => startService('rejections'), 'rejections', 'looks_healthy'],
+])('a faulty release of %s is reverted without an alarm', async (_, start, reason, status) => {
   const { server, record, release, isRestored } = await start();
   async function runUntil<T>(probe: () => Promise<T | undefined>): Promise<T | undefined> {
     for (const end = addSeconds(server.now(), 1500); server.now() < end; server.advance(60)) {
@@ -130,12 +169,14 @@ test.each([
   server.advance(300);
   release('first');
   const request = await runUntil(() => findPendingApproval(server));
-  expect(await listReleases()).toMatchObject([{ verdict: 'worse', reason: 'requests' }]);
+  expect(await listReleases()).toMatchObject([{ verdict: 'worse', reason }]);
   if (request === undefined) throw new Error(`no plan: ${JSON.stringify(await server.incidents())}`);
-  expect((await loadPlan(server, request)).action.id).toBe(action);
+  expect((await loadPlan(server, request)).action.id).toBe('change.revert');
 
   await approve(server, request);
-  expect(await runUntil(() => findRecovery(server))).toBeDefined();
+  const hasEnded = async () =>
+    (await server.incidents()).find((incident) => incident.status === status && incident.resolvedAlerts === 1);
+  expect(await runUntil(hasEnded), JSON.stringify(await server.incidents())).toBeDefined();
   expect([await isRestored(), (await listReleases()).length, server.errors]).toEqual([true, 1, []]);
 });
 

@@ -21,6 +21,7 @@ test.each<[string, ReleaseServerOptions, string, string, number]>([
   ['fails a fifth of its requests', {}, versions.failing, 'requests', 90],
   ['adds such failures to steady ones', { steadyShare: 0.03 }, versions.failing, 'requests', 90],
   ['answers far more slowly', {}, versions.slow, 'requests', 210],
+  ['rejects requests that it served', {}, versions.rejecting, 'rejections', 90],
   ['crashes, without any metrics', { rate: null }, versions.crashing, 'rollout', 90],
 ])('a release that %s is worse', async (_, options, version, reason, maxSeconds) => {
   const server = await startReleaseServer(options);
@@ -37,7 +38,7 @@ test.each<[string, ReleaseServerOptions, (server: Server) => void]>([
   ['', {}, () => {}],
   [' with steady errors', { steadyShare: 0.1 }, () => {}],
   [' while an unrelated service fails', {}, (server) => server.release('search', versions.crashing)],
-  [' while its caller fails', {}, (server) => server.fail('web', 0.5)],
+  [' while the release of its caller fails', {}, (server) => server.release('web', versions.failing)],
 ])('a harmless release is healthy%s', async (_, options, disturb) => {
   const server = await startReleaseServer(options);
   server.release('cart', versions.harmless);
@@ -51,7 +52,7 @@ test.each<[string, ReleaseServerOptions, (server: Server) => void]>([
     to: server.now(),
   });
   expect(changes.find(({ object }) => object.name === 'cart')?.verdicts).toMatchObject([{ release: id, verdict }]);
-  expect((await server.incidents()).filter(({ workload }) => workload !== 'search')).toEqual([]);
+  expect((await server.incidents()).filter(({ workload }) => workload === 'cart')).toEqual([]);
 });
 
 test.each<[string, ReleaseServerOptions, (server: Server) => void, string, RegExp]>([
@@ -76,6 +77,8 @@ test.each<[string, ReleaseServerOptions, (server: Server) => void, string, RegEx
     'disturbed',
     /dependency Deployment shop\/db is not ready/,
   ],
+  ['its caller begins to fail', {}, (server) => server.fail('web', 0.5), 'clients_failing', /Deployment shop\/web/],
+  ['a scanner begins to probe it', {}, (server) => server.scan('cart', 2), 'clients_failing', /rejects 33 %/],
   [
     'it is scaled to zero',
     {},
@@ -92,6 +95,42 @@ test.each<[string, ReleaseServerOptions, (server: Server) => void, string, RegEx
   expect(describeVerdict(release)).toMatch(sentence);
   expect(secondsBetween(release.at, release.decidedAt ?? '')).toBeLessThanOrEqual(150);
   expect([await server.incidents(), server.mailbox]).toEqual([[], []]);
+});
+
+test('a caller that already failed, and rejections that are usual, do not count against a release', async () => {
+  const server = await startReleaseServer();
+  server.fail('web', 0.5);
+  server.scan('cart', 4);
+  server.advance(400);
+  await server.tick();
+  server.release('cart', versions.harmless);
+  expect(await server.waitForVerdict('cart')).toMatchObject({ verdict: 'healthy' });
+});
+
+test('a release is worse if its failures outlast a short disturbance', async () => {
+  const server = await startReleaseServer();
+  server.release('cart', versions.failing);
+  server.fail('db', 0.5);
+  await server.run(25);
+  server.fail('db', 0);
+  expect(await server.waitForVerdict('cart')).toMatchObject({ verdict: 'worse', reason: 'requests' });
+});
+
+test('a release that crashes is worse while the metrics cannot be read', async () => {
+  const server = await startReleaseServer();
+  server.stopSource();
+  server.release('cart', versions.crashing);
+  expect(await server.waitForVerdict('cart')).toMatchObject({ verdict: 'worse', reason: 'rollout' });
+});
+
+test('an edit that no pod has loaded does not inherit the failures of a release that is worse', async () => {
+  const server = await startReleaseServer();
+  server.release('cart', versions.failing);
+  const { at } = await server.waitForVerdict('cart');
+  await server.run(60);
+  server.edit('ConfigMap', 'cart-config', '/data/MODE', 'authorize');
+  expect(await server.waitForVerdict('cart', at)).toMatchObject({ verdict: 'not_measured', reason: 'not_loaded' });
+  expect(await server.incidents()).toMatchObject([{ alerts: 1 }]);
 });
 
 test('an edit of a ConfigMap is not healthy until pods have loaded it, and scaling is no release', async () => {

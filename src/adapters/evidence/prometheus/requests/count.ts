@@ -117,7 +117,7 @@ function toSlots(
     const slowerThan = cumulative
       .filter(({ bound }) => Number.isFinite(bound))
       .map(({ bound, value }): [number, number] => [bound * getUnitSeconds(histogram), timed - value]);
-    const failed = add('failed');
-    return { from: to - step, to, ...(route && { route }), total: add('served') + failed, failed, slowerThan };
+    const counts = { total: add('served') + add('failed'), failed: add('failed'), rejected: add('rejected') };
+    return { from: to - step, to, ...(route && { route }), ...counts, slowerThan };
   });
 }

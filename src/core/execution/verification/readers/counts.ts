@@ -8,6 +8,7 @@ import type { Indicator, Measurement, WatchedWorkload } from '../../../../contra
 import { formatResource } from '../../../../views/common/resource.ts';
 import { toGapReason } from '../../../diagnosis/collect/run-queries.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
+import { listCallers } from '../../../evidence/metrics/serving-workloads.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
 import type { OwnQueries } from '../../../platform/ports/evidence-sources.ts';
 import { isSameObject } from '../../executors/kubernetes/client.ts';
@@ -15,6 +16,7 @@ import { findOwnQueries } from '../../request-queries/select.ts';
 import { excuseSlowStart, measureRequests, slotSeconds } from '../slots.ts';
 import { addMeasurements, selectBefore, sumTotals } from '../timeline.ts';
 import { findHealthChecks, type HealthChecks } from './health-checks.ts';
+import { measureRejections } from './rejections.ts';
 import {
   assertClockAfterStart,
   findIndicator,
@@ -30,6 +32,7 @@ import {
 } from './round.ts';
 import {
   countGroup,
+  countRejections,
   dropUntelling,
   failSlowAnswers,
   findBaseline,
@@ -64,6 +67,7 @@ interface Workload extends WatchedWorkload {
   services: string[];
   checks: HealthChecks;
   isServing: boolean;
+  hasReleasedCaller: boolean;
 }
 
 /** Measures the counted requests of the workloads with one relation, if any source can count or has counted. */
@@ -136,7 +140,11 @@ async function inspectWorkload(round: Round, watched: WatchedWorkload): Promise<
   const own = await findOwnQueries(round, watched.object);
   return inspect(round, watched.object, (cluster, view) => {
     const services = view ? listServiceNames(cluster, view) : [];
-    return { ...watched, own, services, checks: findHealthChecks(view), isServing: listReadyPods(view).length > 0 };
+    const hasReleasedCaller = (round.subject.release?.others ?? []).some(
+      (other) => view !== undefined && listCallers(cluster, view).some((caller) => isSameObject(caller, other)),
+    );
+    const isServing = listReadyPods(view).length > 0;
+    return { ...watched, own, services, checks: findHealthChecks(view), isServing, hasReleasedCaller };
   });
 }
 
@@ -233,7 +241,7 @@ function toIndicators(
   slots: readonly RouteSlot[],
   measure: (group: RouteGroup, previous: readonly Measurement[]) => Measurement[],
 ): Indicator[] {
-  return getGroups(counter).flatMap((group, index): Indicator[] => {
+  const groups = getGroups(counter).flatMap((group, index): Indicator[] => {
     const id = getGroupId(workload, counter, group);
     const previous = findIndicator(round, id);
     const measurements = measure(group, previous?.measurements ?? []);
@@ -260,6 +268,11 @@ function toIndicators(
       },
     ];
   });
+  const { object, relation, checks, hasReleasedCaller } = workload;
+  if (round.subject.release === undefined || relation !== 'affected') return groups;
+  const id = getId(object, counter.source, counter.name);
+  const source = { id, resource: object, stepSeconds: groups[0]?.stepSeconds, hasReleasedCaller };
+  return [...groups, ...measureRejections(round, source, countRejections(slots, checks))];
 }
 
 function formatGroup({ object }: Workload, { baseline }: Counter, group: RouteGroup): string {
@@ -289,7 +302,9 @@ async function count(round: Round, workload: Workload, period: Period, seconds =
     own: workload.own,
   };
   return (await round.cluster.countRequests(query)).map(({ slots, ...counter }) => {
-    const impossible = slots.find(({ total, failed }) => !(failed >= 0 && failed <= total && total < Infinity));
+    const impossible = slots.find(
+      ({ total, failed, rejected = 0 }) => !(failed >= 0 && failed <= total && total + rejected < Infinity),
+    );
     if (impossible)
       throw new MendgateError(
         'Unavailable',

@@ -123,6 +123,16 @@ export function countGroup(
   );
 }
 
+/** Counts all requests of users in each slot, with those that were rejected as its failures. */
+export const countRejections = (slots: readonly RouteSlot[], checks: HealthChecks): RequestCount[] =>
+  mergeSlots(
+    slots.map(({ from, to, route, total, rejected }) =>
+      rejected === undefined || checks.includes(route)
+        ? { from, to, total: 0, failed: 0 }
+        : { from, to, total: total + rejected, failed: rejected },
+    ),
+  );
+
 /**
  * Leaves out the successes of the failed routes that may be only health checks. A request that hangs is not counted,
  * and a metric tells neither a load balancer from a user nor, without routes, the kubelet.

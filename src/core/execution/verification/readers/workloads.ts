@@ -17,6 +17,7 @@ import { findDependencyPath, listCalledWorkloads } from '../../../evidence/graph
 import { isTelemetryError } from '../../../evidence/logs/pattern.ts';
 import {
   getServingObject,
+  listCallers,
   listServingWorkloads,
   listUpstreamCallers,
   toServingViews,
@@ -30,7 +31,7 @@ import { isSince } from './kubernetes/workload.ts';
 import { inspect, type Round } from './round.ts';
 
 /** These limit the reads of each check, and the size of the stored record. */
-const limits = { namespaces: 3, resources: 50, affected: 8, neighbor: 2, control: 2, dependencies: 4 };
+const limits = { namespaces: 3, resources: 50, affected: 8, neighbor: 2, control: 2, dependencies: 4, callers: 3 };
 /** A change to one of these can reach every workload in its namespace. */
 const namespaceWideKinds: readonly string[] = ['NetworkPolicy', 'ResourceQuota', 'LimitRange'];
 /** A problem that began this long before an incident is not part of the same outage. */
@@ -78,28 +79,34 @@ export async function selectWorkloads(round: Round): Promise<WatchedWorkload[]> 
 }
 
 /**
- * Only the released workload is affected, because its callers can fail for reasons of their own. What it calls is a
- * control, and so is an unrelated workload that has not been released itself.
+ * Only the released workload is affected. Its callers are neighbors, because they can fail for reasons of their own, and
+ * are read only once it could be healthy. What it calls is a control, and so is an unrelated workload. A caller or an
+ * unrelated workload that has been released itself shows nothing.
  */
-async function selectForRelease(round: Round, { resource, others }: MeasuredRelease): Promise<WatchedWorkload[]> {
+async function selectForRelease(round: Round, release: MeasuredRelease): Promise<WatchedWorkload[]> {
+  const { resource, others, verdict } = release;
   const affected = { object: resource, relation: 'affected' } as const;
   if (round.isBeforeFix) return [affected];
-  const candidates = await listUnrelated(round);
-  const unchanged = await inspect(round, resource, (cluster) =>
-    candidates
-      .filter((workload) => !others.some((other) => isSameObject(other, workload)))
-      .filter(
-        (workload) =>
-          !findView(cluster, workload)?.pods.some(({ metadata }) =>
-            isSince(metadata.creationTimestamp, round.startedAt),
-          ),
-      ),
-  );
-  const controls = [
-    ...(await listCalled(round, resource)).slice(0, limits.dependencies),
-    ...unchanged.slice(0, limits.control),
-  ];
-  return [affected, ...controls.map((object) => ({ object, relation: 'control' }) as const)];
+  const [called, unrelated] = [await listCalled(round, resource), await listUnrelated(round)];
+  const mayBeHealthy = verdict === 'pending' && round.rollout.waitedSeconds >= round.windowSeconds;
+  return inspect(round, resource, (cluster, view) => {
+    const isUnchanged = (workload: Resource) =>
+      !others.some((other) => isSameObject(other, workload)) &&
+      !findView(cluster, workload)?.pods.some(({ metadata }) => isSince(metadata.creationTimestamp, round.startedAt));
+    const controls = [
+      ...called.slice(0, limits.dependencies),
+      ...unrelated.filter(isUnchanged).slice(0, limits.control),
+    ];
+    const callers = (view && mayBeHealthy ? listCallers(cluster, view).map(toTarget) : [])
+      .filter((caller) => caller.namespace === resource.namespace && isUnchanged(caller))
+      .filter((caller) => !controls.some((control) => isSameObject(control, caller)))
+      .slice(0, limits.callers);
+    return [
+      affected,
+      ...callers.map((object) => ({ object, relation: 'neighbor' }) as const),
+      ...controls.map((object) => ({ object, relation: 'control' }) as const),
+    ];
+  });
 }
 
 /** Lists the workloads in its namespace that a workload depends on, nearest first. */

@@ -30,6 +30,7 @@ import {
   toElapsed,
   toUnreadable,
 } from '../round.ts';
+import { findSlowness, measureTimedMinutes, readAwsRejections, Slowness } from './answers.ts';
 import { findMetricsGap, restoresAwsState } from './targets.ts';
 
 const periodSeconds = 60;
@@ -48,6 +49,7 @@ const State = z.object({
   wasActive: z.boolean(),
   /** A function's timeout before the fix. */
   timeoutSeconds: z.number(),
+  slowness: Slowness.exactOptional(),
 });
 type State = z.infer<typeof State>;
 
@@ -72,7 +74,11 @@ export async function readAwsSignals(round: Round): Promise<Indicator[]> {
   const resources = new Map([...named, ...known, ...groups].map((resource) => [formatAwsRef(resource), resource]));
   return [...resources.values()]
     .slice(0, maxResources)
-    .flatMap((resource) => [readRequests(round, record, resource), plan && readBacklog(round, record, resource)])
+    .flatMap((resource) => {
+      const [requests, view] = [readRequests(round, record, resource), findAwsView(record, resource)];
+      if (plan) return [requests, readBacklog(round, record, resource)];
+      return requests && view ? [requests, ...readAwsRejections(round, view, requests)] : [requests];
+    })
     .filter((indicator) => indicator !== undefined);
 }
 
@@ -120,7 +126,9 @@ function readRequests(round: Round, record: ClusterStateRecord, resource: Resour
   const changedAt = plan?.action.id === undoActionId ? undefined : parseInstant(plan?.action.params.at);
   const brokenAt = toElapsed(round, release?.comparedWith ?? changedAt ?? getIncidentStart(round));
   const timeoutSeconds = isViewOf(view, 'function') ? view.state.timeoutSeconds : 0;
-  const state = State.safeParse(previous?.state).data ?? { ...findNorm(counts, brokenAt), timeoutSeconds };
+  const slowness = view && findSlowness(round, view, brokenAt);
+  const norm: State = { ...findNorm(counts, brokenAt), timeoutSeconds, ...(slowness && { slowness }) };
+  const state = State.safeParse(previous?.state).data ?? norm;
   // Only a plan that restores a state says that its target must be in use. A dead-letter queue, for example, is idle.
   const mustWork =
     plan !== undefined && restoresAwsState(plan) && (label === formatAwsRef(plan.target) || state.wasActive);
@@ -133,8 +141,9 @@ function readRequests(round: Round, record: ClusterStateRecord, resource: Resour
 
   const { baseline } = getEarlierPeriods(round);
   const timeline = release
-    ? measureRequests(
-        [],
+    ? measureTimedMinutes(
+        round,
+        view,
         counts.filter(({ from, to }) => from >= baseline.from - periodSeconds && to <= baseline.to),
         state,
       )
@@ -145,7 +154,7 @@ function readRequests(round: Round, record: ClusterStateRecord, resource: Resour
   const isSettled = ({ from, to }: Measurement) =>
     from >= (rollout.effectAt ?? 0) && to + hiddenSeconds <= elapsedSeconds;
   const after = counts.filter(({ from }) => from >= 0);
-  timeline.push(...measureRequests(timeline, after, state).filter((item) => isBad(item) || isSettled(item)));
+  timeline.push(...measureTimedMinutes(round, view, after, state).filter((item) => isBad(item) || isSettled(item)));
   const silence = {
     message: `${label} has had no ${role} since the change`,
     mustWork: mustWork || timeline.some(isBad),
@@ -204,10 +213,12 @@ function measureSilence(
   timeline: readonly Measurement[],
   { message, mustWork, delaySeconds }: { message: string; mustWork: boolean; delaySeconds: number },
 ): Measurement[] {
-  const unread = getUnreadPeriod(round, timeline);
-  if (unread === undefined) return [];
+  const end = timeline.at(-1)?.to ?? 0;
+  const period = getUnreadPeriod(round, timeline);
+  if (period === undefined) return [];
+  const unread = { ...period, from: Math.max(period.from, end) };
   // The minute in which the fix took effect does not count.
-  const since = Math.max(timeline.findLast(isConclusive)?.to ?? 0, (round.rollout.effectAt ?? 0) + periodSeconds);
+  const since = Math.max(end, (round.rollout.effectAt ?? 0) + periodSeconds);
   const isOverdue = unread.to - since > delaySeconds + periodSeconds;
   if (mustWork) return isOverdue ? [{ ...unread, is: 'unknown', message }] : [];
   return isOverdue || timeline.every(({ total }) => total === 0) ? [{ ...unread, is: 'good', total: 0 }] : [];
