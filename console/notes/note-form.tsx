@@ -12,7 +12,7 @@ const effects = [
   {
     value: 'false',
     label: describeEffect({ informational: false }),
-    description: 'Nothing changes this service until a user has seen the note.',
+    description: 'No plan for this service runs unattended.',
   },
   {
     value: 'true',

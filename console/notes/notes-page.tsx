@@ -14,12 +14,25 @@ import { api } from '../api/client.ts';
 import { queryKeys, useSetting } from '../api/queries.ts';
 import { canApprove, isOwner, useCurrentUser } from '../app/session.ts';
 import { listFreezeFields, toFreeze } from '../approval-rules/freezes.tsx';
+import type { Columns } from '../components/data-table.tsx';
 import { confirm } from '../components/form-dialog.tsx';
 import { ResourceTable } from '../components/resource-table.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText, Paragraph } from '../components/untrusted-text.tsx';
 import { type Edit, SettingDialog } from '../settings/setting-form.tsx';
 import { AddNoteDialog, EditNoteDialog } from './note-form.tsx';
+
+const columns: Columns<Note> = {
+  // The spaces let a narrow column break between the names.
+  Service: (note) => note.arn ?? formatSubject(note).replaceAll('/', ' / '),
+  Note: ({ text }) => <Paragraph text={text} />,
+  Written: ({ by, at }) => (
+    <>
+      <InlineText text={by} />, <Time at={at} />
+    </>
+  ),
+  Effect: describeEffect,
+};
 
 /** Manages the notes on services and, for owners, the weekly freeze of each. */
 export function NotesPage(): ReactNode {
@@ -43,20 +56,16 @@ export function NotesPage(): ReactNode {
       query={query}
       getName={formatSubject}
       columns={{
-        Service: formatSubject,
-        Note: ({ text }) => <Paragraph text={text} />,
-        Effect: describeEffect,
+        ...columns,
         Frozen: (note) => listFreezesOf(note, policy).map(describeFreezeTimes).join(', and ') || '-',
-        Written: ({ by, at }) => (
-          <>
-            <InlineText text={by} />, <Time at={at} />
-          </>
-        ),
       }}
       create={{ 'Add note': canEdit && ((onClose) => <AddNoteDialog onClose={onClose} />) }}
       edit={(note) => ({
         Edit: canEdit && ((onClose) => <EditNoteDialog note={note} onClose={onClose} />),
-        Freeze: editPolicy('Save weekly freeze', (latest) => prepareFreeze(note, latest)),
+        [listFreezesOf(note, policy).length > 0 ? 'Change freeze' : 'Freeze']: editPolicy(
+          'Save weekly freeze',
+          (latest) => prepareFreeze(note, latest),
+        ),
         Unfreeze:
           listFreezesOf(note, policy).length > 0 &&
           editPolicy('Remove freeze', (latest) => prepareUnfreeze(note, latest)),

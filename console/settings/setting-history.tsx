@@ -7,7 +7,7 @@ import { type ReactNode, useState } from 'react';
 import type { SettingHistoryEntry } from '../../src/contracts/api/settings.ts';
 import type { SettingName } from '../../src/contracts/config/settings.ts';
 import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
-import { describeAuthor, diffVersions, listVersionChanges, nameVersion } from '../../src/views/config/history.ts';
+import { describeAuthor, listVersionChanges, nameVersion } from '../../src/views/config/history.ts';
 import { api } from '../api/client.ts';
 import { buildPagedQuery, listItems, queryKeys } from '../api/queries.ts';
 import { isOwner, useCurrentUser } from '../app/session.ts';
@@ -92,12 +92,10 @@ function Versions({ name }: { name: SettingName }): ReactNode {
 function RestoreDialog({ name, version, onClose }: { name: SettingName; version: number; onClose(): void }): ReactNode {
   const versions = useSettingVersions(name);
   async function load(): Promise<DialogForm> {
-    const [current, earlier] = await Promise.all([
-      api.call('get-setting', { params: { name } }),
-      api.call('get-setting-version', { params: { name, version: String(version) } }),
-    ]);
-    const setting = versions.open(current);
-    const diff = diffVersions(current, earlier);
+    // The version to replace is read first, so that the diff cannot be older than it.
+    const setting = await versions.load();
+    const earlier = await api.call('get-setting-version', { params: { name, version: String(version) } });
+    const { diff } = earlier;
     const label = `The whole document of ${nameVersion(version)}`;
     return {
       version: setting.version,

@@ -1,7 +1,7 @@
 import { Option } from 'commander';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../text/text.ts';
-import { describeAuthor, diffVersions, listVersionChanges, nameVersion } from '../../views/config/history.ts';
+import { describeAuthor, listVersionChanges, nameVersion } from '../../views/config/history.ts';
 import { saveSetting } from '../client/save-setting.ts';
 import { askToConfirm } from '../confirm.ts';
 import { defineCommand } from '../define-command.ts';
@@ -22,7 +22,7 @@ export const historyCommand = defineCommand({
     return client.call('list-setting-versions', { params: { name }, query: { limit: Number(limit), cursor: from } });
   },
   print(result) {
-    if ('document' in result) return printJson(result);
+    if ('document' in result) return printJson(result.document);
     for (const item of result.items) {
       const origin = item.at === undefined ? [] : [formatMinute(item.at), sanitizeLine(describeAuthor(item))];
       printLine([colorize('bold', `Version ${item.version}`), ...origin].join('  '));
@@ -39,9 +39,10 @@ export const restoreCommand = defineCommand({
   examples: ['config restore policy 3'],
   async run(session) {
     const { client, args } = session;
-    const earlier = await client.call('get-setting-version', { params: args });
+    // The version to replace is read first, so that the diff cannot be older than it.
     const current = await client.call('get-setting', { params: { name: args.name } });
-    if (session.format === 'table') printLine(colorizeDiff(diffVersions(current, earlier) ?? 'Nothing differs.', ''));
+    const earlier = await client.call('get-setting-version', { params: args });
+    if (session.format === 'table') printLine(colorizeDiff(earlier.diff ?? 'Nothing differs.', ''));
     const hint = 'Nothing was changed. To restore it without a question, add --yes.';
     if (!(await askToConfirm(session, `Restore ${nameVersion(earlier.version)} of ${earlier.name}?`, hint)))
       throw new MendgateError('Unprocessable', 'the setting was not restored', hint);

@@ -6,7 +6,7 @@ import { parseInstant } from '../common/time.ts';
 import { StepView } from '../decision/steps.ts';
 import { Comments, countComments, Rejection } from '../incidents/comments.ts';
 import { Header } from '../incidents/header.ts';
-import { hasCaution, maxNotes } from '../notes/note.ts';
+import { hasCaution, maxNoteCount } from '../notes/note.ts';
 import { DryRunResult } from '../remediation/plan.ts';
 import { PolicyDecision } from '../remediation/policy.ts';
 import { Alternative, ApprovalStatus, Decision, Proposal } from '../remediation/remediation.ts';
@@ -59,7 +59,7 @@ export const DecisionRequest = z
     /** The `comments.count` plus `questionsAndAnswers` of the request as it was reviewed. An approval is refused if there are more. */
     seenComments: z.int().min(0).optional(),
     /** The `notes` of the request as it was reviewed, each as `ID.VERSION.AT`. If set, an approval is refused if another one asks for caution. */
-    seenNotes: z.array(z.string().max(100)).max(maxNotes).optional(),
+    seenNotes: z.array(z.string().max(100)).max(maxNoteCount).optional(),
     expectedStart: ExpectedStart.optional(),
     /** When an approved plan starts. Its preconditions are checked then. */
     runAt: Timestamp.optional(),

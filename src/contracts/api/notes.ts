@@ -1,10 +1,10 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
-import { maxNotes, Note, NoteInput } from '../notes/note.ts';
+import { maxNoteCount, Note, NoteInput } from '../notes/note.ts';
 import { defineRoutes } from './routes/route.ts';
 
 const NoteList = z.strictObject({ items: z.array(Note) });
-nameSchema({ NoteList }, `The notes of the caller's projects. A tenant has at most ${maxNotes}.`);
+nameSchema({ NoteList }, `The notes of the caller's projects. A tenant has at most ${maxNoteCount}.`);
 
 const SavedNote = Note.extend({
   /** Likely mistakes that did not prevent saving. */

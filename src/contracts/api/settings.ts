@@ -77,6 +77,8 @@ const EarlierSetting = z.strictObject({
   name: SettingName,
   version: z.int().min(0),
   document: SettingVersion.shape.document,
+  /** What restoring it would change, as a unified diff. Absent if nothing. */
+  diff: z.string().optional(),
 });
 nameSchema({ EarlierSetting }, 'One version of a setting. It need not be valid for this release.');
 

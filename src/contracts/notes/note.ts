@@ -9,7 +9,7 @@ import { NamespaceName } from '../tenancy/project.ts';
 /** The most characters of a note. Every message has room for that many, so a note is never cut. */
 export const maxNoteLength = 1000;
 /** The most notes of a tenant. The list of all of them stays below Lambda's limit of 6 MB. */
-export const maxNotes = 1000;
+export const maxNoteCount = 1000;
 
 const subjectFields = {
   /** The ID of the cluster that `namespace` is in. */

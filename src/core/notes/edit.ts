@@ -1,7 +1,7 @@
 import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
-import { maxNoteLength, maxNotes, type Note, NoteInput, toNoteResource } from '../../contracts/notes/note.ts';
+import { maxNoteCount, maxNoteLength, type Note, NoteInput, toNoteResource } from '../../contracts/notes/note.ts';
 import { getCallerScope } from '../../contracts/tenancy/project.ts';
 import { sanitizeText } from '../../text/text.ts';
 import { formatSubject } from '../../views/notes/notes.ts';
@@ -115,6 +115,10 @@ async function loadForChange(store: Store, tenant: string, note: NoteInput, prec
 }
 
 async function assertRoom(store: Store, tenant: string): Promise<void> {
-  if ((await listNotes(store, { tenant, projects: 'all' })).length < maxNotes) return;
-  throw new MendgateError('Unprocessable', `there are already ${maxNotes} notes`, 'Delete one that is out of date.');
+  if ((await listNotes(store, { tenant, projects: 'all' })).length < maxNoteCount) return;
+  throw new MendgateError(
+    'Unprocessable',
+    `there are already ${maxNoteCount} notes`,
+    'Delete one that is out of date.',
+  );
 }

@@ -14,7 +14,7 @@ import { assertValidExpressions } from '../configuration/setting-checks.ts';
 import { replayPolicy, simulatePolicy } from '../incidents/proposals/preview.ts';
 import { assertChainChannels } from '../notifications/channels/channels.ts';
 import { commit } from '../platform/store/commit.ts';
-import { listVersions, normalizeDocument, requireVersion } from '../platform/store/setting-history.ts';
+import { compareVersion, listVersions, requireVersion } from '../platform/store/setting-history.ts';
 import { buildSettingVersion, loadStoredSetting } from '../platform/store/settings.ts';
 import { assertVersion } from '../platform/store/versions.ts';
 import { defineHandlers, ok, parseBody, type RoutePorts, type UserRequest } from './handler.ts';
@@ -63,10 +63,10 @@ export const settingHandlers = defineHandlers('settings', {
   'list-setting-versions': async (ports, request) =>
     ok(await listVersions(ports, { tenant: request.user.tenant, name: getSettingName(request) }, request.query)),
   'get-setting-version': async (ports, request) => {
-    const name = getSettingName(request);
+    const ref = { tenant: request.user.tenant, name: getSettingName(request) };
     const number = /^\d{1,10}$/.test(request.params.version) ? Number(request.params.version) : Number.NaN;
-    const found = await requireVersion(ports, { tenant: request.user.tenant, name }, number);
-    return ok({ name, version: number, document: normalizeDocument(name, found) }, { etag: `"${number}"` });
+    const found = await requireVersion(ports, ref, number);
+    return ok(await compareVersion(ports, ref, found), { etag: `"${number}"` });
   },
   'restore-setting': async (ports, request) => {
     const name = getSettingName(request);

@@ -1,4 +1,3 @@
-import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff';
 import type { SettingHistoryEntry } from '../../contracts/api/settings.ts';
 
 /** Names a version of a setting. */
@@ -13,22 +12,4 @@ export function listVersionChanges({ version, restoredFrom, changes }: SettingHi
   if (version === 0) return ['The default of this installation'];
   if (restoredFrom !== undefined) return [`Restored ${nameVersion(restoredFrom)}`, ...changes];
   return changes.length > 0 ? changes : ['No change'];
-}
-
-type Version = { version: number; document: object };
-
-/** Returns the unified diff between two versions of a setting, or undefined if their documents are the same. */
-export function diffVersions(from: Version, to: Version): string | undefined {
-  const [before = '', after = ''] = [from, to].map(({ document }) => `${JSON.stringify(document, null, 2)}\n`);
-  if (before === after) return undefined;
-  const options = { context: 3, headerOptions: FILE_HEADERS_ONLY };
-  return createTwoFilesPatch(
-    nameVersion(from.version),
-    nameVersion(to.version),
-    before,
-    after,
-    undefined,
-    undefined,
-    options,
-  );
 }

@@ -27,7 +27,7 @@ test('an owner writes a note, freezes its service, sees both beside the decision
   await click('Freeze demo/shop/cart');
   await pickWeekly(page, ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'], '00:00', '00:00');
   await pickTimeZone(page, 'Europe/Berlin');
-  await see(/Replayed|No decision|would/);
+  await page.getByRole('button', { name: 'Save weekly freeze' }).click({ trial: true });
   await inspect('note-freeze');
   await submitDialog(page, 'Save weekly freeze');
   await page.getByRole('cell', { name: /00:00-00:00 Europe\/Berlin/ }).waitFor();
@@ -44,7 +44,7 @@ test('an owner writes a note, freezes its service, sees both beside the decision
   await page.goto(`${server.address}/settings/approval-rules`);
   await see('Cluster is demo and Namespace is shop and Resource is cart');
   await click('History');
-  await see(/freezes: \(unset\) ->/);
+  await see(/freezes.*\(unset\) ->.*demo\/shop\/cart/);
   await inspect('setting-history');
   await click('View the default');
   await page.getByLabel('What restoring changes').getByText('demo/shop/cart').waitFor();
@@ -54,6 +54,6 @@ test('an owner writes a note, freezes its service, sees both beside the decision
   await see('Restored the default');
   expect(await server.get('/api/v1/settings/policy')).toMatchObject({
     version: 2,
-    document: expect.not.objectContaining({ freezes: expect.anything() }),
+    document: { freezes: [] },
   });
 }, 300_000);

@@ -1,10 +1,12 @@
 // Every saved version of a setting is kept. They are numbered from 1 without gaps, and version 0 is the default.
 
+import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff';
 import type { SettingHistoryEntry } from '../../../contracts/api/settings.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { copyAsJson } from '../../../contracts/common/json.ts';
 import { type SettingName, settingSchemas } from '../../../contracts/config/settings.ts';
 import type { SettingVersion } from '../../../contracts/store/items.ts';
+import { nameVersion } from '../../../views/config/history.ts';
 import { redactText } from '../common/redaction.ts';
 import type { Ports } from '../ports/ports.ts';
 import { describeChanges } from './audit/record-change.ts';
@@ -41,8 +43,34 @@ export async function requireVersion(ports: HistoryPorts, ref: SettingRef, versi
 }
 
 /** Returns a document as this release reads it or, if it is no longer valid, as it was saved. */
-export const normalizeDocument = (name: SettingName, { document }: Version): SettingVersion['document'] =>
+const normalizeDocument = (name: SettingName, { document }: Pick<Version, 'document'>): SettingVersion['document'] =>
   copyAsJson(settingSchemas[name].safeParse(document).data ?? document) as SettingVersion['document'];
+
+/** Bounds the time of a comparison. */
+const maxChangedLines = 2000;
+
+/** Returns a version's document, and its unified diff from the version in effect if they differ. */
+export async function compareVersion(ports: HistoryPorts, ref: SettingRef, found: Version) {
+  const { name } = ref;
+  const { version } = found;
+  const current = (await loadStoredSetting(ports.store, ref.tenant, name)) ?? (await requireVersion(ports, ref, 0));
+  const document = normalizeDocument(name, found);
+  const [before = '', after = ''] = [normalizeDocument(name, current), document].map(
+    (item) => `${JSON.stringify(item, null, 2)}\n`,
+  );
+  if (before === after) return { name, version, document };
+  const options = { context: 3, headerOptions: FILE_HEADERS_ONLY, maxEditLength: maxChangedLines };
+  const diff = createTwoFilesPatch(
+    nameVersion(current.version),
+    nameVersion(version),
+    before,
+    after,
+    undefined,
+    undefined,
+    options,
+  );
+  return { name, version, document, diff: diff ?? `@@ More than ${maxChangedLines} lines differ. @@\n` };
+}
 
 /** Lists versions, newest first, each with what it changed. Values are redacted as they are in the audit log. */
 export async function listVersions(

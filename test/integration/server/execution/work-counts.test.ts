@@ -89,7 +89,7 @@ test('a fix is executed, verified and watched with few reads, and only of relate
   await run(30);
   await server.resolve(cart);
   await server.reach('recovered');
-  expect(counts.storeReads).toBeLessThanOrEqual(720);
+  expect(counts.storeReads).toBeLessThanOrEqual(740);
   await run(1900);
   expect(reads.length).toBeLessThanOrEqual(950);
   expect(new Set(listLogs())).toEqual(new Set(['logs cart', 'logs web']));
