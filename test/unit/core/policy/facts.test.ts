@@ -137,3 +137,9 @@ test.for<[string, Changes, boolean]>([
 ])('a runbook counts as requested if %s', ([, given, hasChosenTarget]) => {
   expect(getFacts(given).chosen).toMatchObject({ isRequested: true, hasChosenTarget });
 });
+
+test('a plan that deletes a pod also has the name of its workload, so that a freeze of the workload applies', () => {
+  const pod = { kind: 'Pod', namespace: 'shop', name: 'search-7d9c6b5f4-x2x8k' };
+  const facts = getFacts({ plan: { target: pod, steps: [{ ...deletion, ref: pod }] } });
+  expect(facts).toMatchObject({ name: pod.name, otherNames: ['search'] });
+});
