@@ -227,6 +227,10 @@ describe('labels', () => {
     const text = format({ library: 'express-prom-bundle', traffic: play(failing, healthy, failing) });
     const open = await startPrometheus(text.replaceAll('status_code="200"', 'status_code="404"'));
     expect(await verify(open())).toMatch(/^unverified/);
+    const range = { from: at(60), to: at(75) };
+    const query = { namespace: 'shop', workload: 'cart', services: [], range, slotSeconds: 15, budget: signalBudget };
+    const [counter] = (await open().countRequests?.(query)) ?? [];
+    expect(counter?.slots).toContainEqual(expect.objectContaining({ total: 0, rejected: 48 }));
   });
 
   test('of a mesh and a library give one series of each kind', async () => {
