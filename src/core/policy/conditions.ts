@@ -136,3 +136,12 @@ export function appliesTo({ when }: { when?: string | undefined }, facts: Policy
     return matchesActions(when, reading, facts.otherActions ?? [], mayHoldFor);
   });
 }
+
+/** Lists what a condition compares. A saved one that no longer compiles has nothing, so that it can be read and repaired. */
+export function listComparisons(condition: string) {
+  try {
+    return compileCondition(condition).comparisons;
+  } catch {
+    return [];
+  }
+}

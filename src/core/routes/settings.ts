@@ -12,6 +12,7 @@ import { assertKnownNames } from '../approvals/policy-review/unknown-names.ts';
 import { assertReachableQuorum, reviewSetting } from '../approvals/policy-review/validate.ts';
 import { assertValidExpressions } from '../configuration/setting-checks.ts';
 import { replayPolicy, simulatePolicy } from '../incidents/proposals/preview.ts';
+import { omitForeignFreezes } from '../notes/freezes.ts';
 import { assertChainChannels } from '../notifications/channels/channels.ts';
 import { commit } from '../platform/store/commit.ts';
 import { compareVersion, listVersions, requireVersion } from '../platform/store/setting-history.ts';
@@ -44,8 +45,12 @@ export const settingHandlers = defineHandlers('settings', {
     }
     const { value, stamp } = await ports.settings.read(tenant, name);
     const { version, sha256 } = stamp;
+    const document =
+      name === 'policy'
+        ? await omitForeignFreezes(ports.store, request.user, settingSchemas.policy.parse(value))
+        : value;
     // Parsing narrows the name and document to a matching pair for the compiler.
-    const setting = Setting.parse({ name, version, sha256, document: value });
+    const setting = Setting.parse({ name, version, sha256, document });
     return ok(setting, { etag: `"${version}"` });
   },
   'simulate-policy': async (ports, { user, body }) => ok(await simulatePolicy(ports, user.tenant, body)),

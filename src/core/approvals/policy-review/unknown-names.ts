@@ -11,7 +11,7 @@ import type { Store } from '../../platform/ports/storage.ts';
 import { prefixes, runbookPartition } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
-import { compileCondition } from '../../policy/conditions.ts';
+import { listComparisons } from '../../policy/conditions.ts';
 import { listSeenNamespaces, listUnseenWorkloads } from './seen-names.ts';
 
 /** The names that a setting refers to. */
@@ -56,15 +56,6 @@ function listNames({ conditions, freezes = [], limits = [] }: Policy, field: str
     .flatMap(({ when = 'true' }) => listComparisons(when))
     .filter((comparison) => comparison.field === field && comparison.value !== '')
     .map(({ value }) => value);
-}
-
-/** A saved condition that no longer compiles must not prevent its own repair. */
-function listComparisons(condition: string) {
-  try {
-    return compileCondition(condition).comparisons;
-  } catch {
-    return [];
-  }
 }
 
 /** Lists the names that a policy uses and `previous` does not. */
