@@ -65,6 +65,10 @@ export function findOwningProject(projects: readonly Project[], target: Location
   return (findOwner(target.namespace) ?? findOwner(undefined))?.id;
 }
 
+/** Lists the namespaces of a cluster that some projects own by name. */
+export const listAssignedNamespaces = (projects: readonly Project[], cluster: string | undefined): string[] =>
+  projects.flatMap(({ scopes }) => scopes).flatMap((scope) => (scope.cluster === cluster && scope.namespace) || []);
+
 /** Returns the project that owns a connection. */
 export const findConnectionOwner = (projects: readonly Project[], connection: string): string | undefined =>
   projects.find(({ connections }) => connections.includes(connection))?.id;

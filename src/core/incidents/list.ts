@@ -41,17 +41,25 @@ async function listUrgentFirst(store: Store, tenant: string, query: IncidentQuer
   const isRanked = ({ id, status }: Incident) => marked.has(id) && !hasEnded(status);
   if (!cursor.startsWith(urgentCursor)) return listNewestFirst(store, tenant, query, isRanked);
 
-  const load = (id: string) => loadItem(store, schemas.incident, keys.incident(tenant, id)).catch(skipUnreadable);
   const toCursor = (incident: Incident) => `${urgentCursor}${getUrgencyKey(incident, incident.triage?.severity)}`;
-  const urgent = (await pMap(marked, load, { concurrency: 32 }))
-    .flatMap((stored) => stored?.value ?? [])
-    .filter((incident) => isRanked(incident) && matchesQuery(incident, query) && toCursor(incident) > cursor)
+  const urgent = (await loadUnended(store, tenant, marked))
+    .filter((incident) => matchesQuery(incident, query) && toCursor(incident) > cursor)
     .sort((a, b) => (toCursor(a) < toCursor(b) ? -1 : 1));
   const last = urgent[limit - 1];
   if (last !== undefined) return { items: urgent.slice(0, limit), cursor: toCursor(last) };
   const remainder = { ...query, cursor: undefined, limit: limit - urgent.length };
   const rest = await listNewestFirst(store, tenant, remainder, isRanked);
   return { items: [...urgent, ...rest.items], cursor: rest.cursor };
+}
+
+/** Lists a tenant's incidents that have not ended, however old they are. */
+export const listUnendedIncidents = async (store: Store, tenant: string): Promise<Incident[]> =>
+  loadUnended(store, tenant, await listMarkedIds(store, tenant));
+
+async function loadUnended(store: Store, tenant: string, ids: Iterable<string>): Promise<Incident[]> {
+  const load = (id: string) => loadItem(store, schemas.incident, keys.incident(tenant, id)).catch(skipUnreadable);
+  const stored = await pMap(ids, load, { concurrency: 32 });
+  return stored.flatMap((item) => item?.value ?? []).filter(({ status }) => !hasEnded(status));
 }
 
 /** The index of incidents is ordered by age, so only their markers find old incidents that have not ended. */

@@ -105,7 +105,7 @@ export async function collectTopicObservations(
   const rules = describeDiagnosis(sendLogs ? subject.diagnosis : omitLogQuotes(subject.diagnosis), subject.scope);
   const signals = describeSignals(limitRecord(context));
   const sections = [
-    describeScope(context, {}),
+    describeScope(context, {}, 'question'),
     ...overview,
     ...rules.main,
     ...signals.abnormal,
@@ -126,7 +126,7 @@ function mask<Result extends ToolResult>({ ...result }: Result): Result {
 const joinTexts = (sections: readonly Section[]): string => sections.map(({ text }) => text).join('\n');
 
 /** Says what the tools can read, and which of them have nothing, so that no request is spent on finding that out. */
-function describeScope(context: ToolContext, { knowledge }: Background): Section {
+function describeScope(context: ToolContext, { knowledge }: Background, topic = 'incident'): Section {
   const { subject, sendLogs, now, cluster, search } = context;
   const { scope, clusterState } = subject;
   const missing = MetricType.options.filter((type) => listSignals(clusterState, type).length === 0);
@@ -144,7 +144,7 @@ function describeScope(context: ToolContext, { knowledge }: Background): Section
   const sentences = [
     `The evidence was collected at ${clusterState.at}.`,
     now && `Tools read the state at ${now}.`,
-    scope.workload && `The incident is about ${scope.workload}.`,
+    scope.workload && `The ${topic} is about ${scope.workload}.`,
     scope.namespace && `Its namespace is ${scope.namespace}.`,
     ...(hasCluster(clusterState) ? inCluster : []),
     search ? knowledge?.citations.length === 0 && withoutDocuments : 'There is no knowledge base.',

@@ -6,7 +6,7 @@ import { isAwsResource, type Resource } from '../../../contracts/common/resource
 import { addSeconds, type Instant } from '../../../contracts/common/time.ts';
 import { type ClusterStateRecord, formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis } from '../../../contracts/diagnosis/diagnosis.ts';
-import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
+import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { QuestionOverview } from '../../../contracts/llm/overview.ts';
 import type { Note } from '../../../contracts/notes/note.ts';
 import {
@@ -26,6 +26,7 @@ import { recentSeconds } from '../../evidence/history/evidence.ts';
 import { getAwsHistory } from '../../evidence/history/list-changes.ts';
 import { listRecordedChanges } from '../../incidents/changes.ts';
 import { openResource } from '../../incidents/collect/readers.ts';
+import { listUnendedIncidents } from '../../incidents/list.ts';
 import { openReadContext, type ReadTarget } from '../../llm/investigation/reads/open.ts';
 import { limitRecord, type ToolContext } from '../../llm/investigation/reads/reader.ts';
 import { listNotes } from '../../notes/lookup.ts';
@@ -33,9 +34,6 @@ import { isAbout } from '../../notes/subjects.ts';
 import { listProjects } from '../../platform/access/tenancy/projects.ts';
 import { keepFirst } from '../../platform/common/keep-first.ts';
 import type { Store } from '../../platform/ports/storage.ts';
-import { indexes } from '../../platform/store/keys.ts';
-import { parseList } from '../../platform/store/read.ts';
-import { schemas } from '../../platform/store/schemas.ts';
 import type { AnswerPorts } from '../process.ts';
 import { buildOverview } from './overview.ts';
 import { type FoundTopic, mayReadAws } from './topic.ts';
@@ -43,7 +41,6 @@ import { type FoundTopic, mayReadAws } from './topic.ts';
 /** Each costs as many requests as a diagnosis. */
 const maxNamespaces = 5;
 const maxSubjects = 10;
-const maxSearchedIncidents = 50;
 const maxIncidents = 3;
 const maxNotes = 5;
 
@@ -65,7 +62,7 @@ export async function examineTopic(
   const { tenant } = user;
   const at = ports.clock.now();
   const topic = limitTopic(found);
-  const { cluster, subjects } = topic;
+  const { cluster, subjects, existingNamespaces } = topic;
   const projects = await listProjects(ports.store, tenant);
   const groups = subjects.length > 0 ? [...Map.groupBy(subjects, getNamespace)] : [[undefined, []] as const];
   const targets = groups.map(([namespace, named]) => {
@@ -92,7 +89,8 @@ export async function examineTopic(
     observations: parts.flatMap((part) => part.diagnosis.observations ?? []),
     evidenceGaps: parts.flatMap((part) => part.diagnosis.evidenceGaps),
   };
-  const context = await openReadContext(ports, { ...first.target, diagnosis }, { ...first.record, reads }, user);
+  const target = { ...first.target, diagnosis, existingNamespaces };
+  const context = await openReadContext(ports, target, { ...first.record, reads }, user);
   const record = limitRecord(context);
   const changes =
     regions.length > 0 ? await listAccountChanges(ports.store, tenant, regions, at) : listRecordedChanges(record);
@@ -172,14 +170,9 @@ function selectNotes(
 }
 
 async function listOpenIncidents(store: Store, tenant: string, { cluster, subjects }: FoundTopic) {
-  const { items } = await store.queryIndex({
-    list: indexes.incidents(tenant),
-    newestFirst: true,
-    limit: maxSearchedIncidents,
-  });
-  return parseList(schemas.incident, items)
-    .map(({ value }) => value)
-    .filter((incident) => !hasEnded(incident.status) && incident.cluster === cluster)
+  const isNamed = ({ workload }: Incident) => subjects.some(({ name }) => name === workload);
+  return (await listUnendedIncidents(store, tenant))
+    .filter((incident) => incident.cluster === cluster)
     .filter(
       ({ namespace, resource }) =>
         subjects.length === 0 ||
@@ -187,6 +180,7 @@ async function listOpenIncidents(store: Store, tenant: string, { cluster, subjec
           isAwsResource(item) ? item.name === resource?.name : getNamespace(item) === namespace,
         ),
     )
+    .sort((a, b) => Number(isNamed(b)) - Number(isNamed(a)))
     .slice(0, maxIncidents)
     .map((incident) => ({ id: incident.id, title: formatIncidentTitle(incident) }));
 }

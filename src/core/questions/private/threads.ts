@@ -2,7 +2,7 @@
 
 import { listCredentialHolders, type Principal } from '../../../contracts/auth/principal.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { addSeconds, type Instant, toMillis } from '../../../contracts/common/time.ts';
+import { type Instant, secondsBetween, toMillis } from '../../../contracts/common/time.ts';
 import { tenantLogId } from '../../../contracts/incidents/audit-log.ts';
 import {
   type AskedQuestion,
@@ -15,6 +15,7 @@ import type { QuestionOrigin } from '../../../contracts/llm/question.ts';
 import { canAccessProject } from '../../../contracts/tenancy/project.ts';
 import { normalizeLine } from '../../../text/text.ts';
 import { readAgentProgress } from '../../llm/investigation/conversation.ts';
+import { isJobOverdue } from '../../platform/common/job-timeout.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Store } from '../../platform/ports/storage.ts';
@@ -30,14 +31,15 @@ type ThreadPorts = Pick<Ports, 'store' | 'clock'>;
 const maxListedThreads = 50;
 /** Without a model, no budget limits how often a question reads a cluster. */
 const maxThreadsPerHour = 30;
+/** On AWS, they share workers with the questions about incidents. */
+const maxWaitingQuestions = 3;
 const maxTitleLength = 200;
 
 /** Derives the ID of a thread. IDs sort by their time. */
 export const nameThread = (startedAt: Instant, ...parts: string[]): string =>
-  `${formatIdStart(startedAt)}-${deriveId(...parts).slice(0, 12)}`;
+  `${privateThreadPrefix}${formatSeconds(startedAt)}-${deriveId(...parts).slice(0, 12)}`;
 
-const formatIdStart = (at: Instant): string =>
-  privateThreadPrefix +
+const formatSeconds = (at: Instant): string =>
   Math.floor(toMillis(at) / 1000)
     .toString(36)
     .padStart(7, '0');
@@ -76,8 +78,10 @@ export async function askPrivately(
   await commit(store, { tenant, incident: tenantLogId }, async () => {
     if (await store.get(keys.questionOrigin(tenant, thread, question))) return { output: null };
     const stored = await loadItem(store, schemas.privateThread, key);
+    const threads = await listThreads(store, user);
     if (stored) assertRoom(await listQuestions(store, ref, at));
-    else assertRate(await listThreads(store, user), at);
+    else assertRate(threads, at);
+    await assertFewWaiting(store, tenant, threads, at);
     const title = stored?.value.title ?? normalizeLine(text, maxTitleLength);
     return {
       output: null,
@@ -98,12 +102,23 @@ function assertRoom(questions: readonly StoredQuestion[]): void {
 }
 
 function assertRate(threads: readonly PrivateThread[], now: Instant): void {
-  const hourAgo = formatIdStart(addSeconds(now, -3600));
-  if (threads.filter(({ id }) => id > hourAgo).length >= maxThreadsPerHour)
+  // The ID of a thread from Slack has the time of its first message there, which can be of any age.
+  if (threads.filter(({ updatedAt }) => secondsBetween(updatedAt, now) < 3600).length >= maxThreadsPerHour)
     throw new MendgateError(
       'Throttled',
-      `you have started ${maxThreadsPerHour} threads of questions within an hour`,
+      `you have asked in ${maxThreadsPerHour} threads of questions within an hour`,
       'Continue one of them, or wait.',
+    );
+}
+
+async function assertFewWaiting(store: Store, tenant: string, threads: readonly PrivateThread[], now: Instant) {
+  const recent = threads.filter(({ updatedAt }) => !isJobOverdue(updatedAt, now));
+  const questions = await Promise.all(recent.map(({ id }) => listQuestions(store, { tenant, incident: id }, now)));
+  if (questions.flat().filter(({ status }) => status === 'pending').length >= maxWaitingQuestions)
+    throw new MendgateError(
+      'Throttled',
+      `${maxWaitingQuestions} of your questions have no answer yet`,
+      'Wait for one of them, and then ask again.',
     );
 }
 

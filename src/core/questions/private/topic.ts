@@ -5,7 +5,13 @@ import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
 import type { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { QuestionTopic } from '../../../contracts/llm/overview.ts';
-import { canAccessProject, findOwningProject, getProjectLimit } from '../../../contracts/tenancy/project.ts';
+import {
+  canAccessProject,
+  findOwningProject,
+  getProjectLimit,
+  listAssignedNamespaces,
+} from '../../../contracts/tenancy/project.ts';
+import { inferWorkloadName } from '../../alerts/workload-names.ts';
 import { longRunningKinds } from '../../evidence/cluster/workloads/kinds.ts';
 import { toTarget } from '../../evidence/finding.ts';
 import { listConnectedClusters } from '../../platform/access/tenancy/clusters.ts';
@@ -26,6 +32,8 @@ interface Territory {
 /** A topic, and where its names could not be looked up. */
 export interface FoundTopic extends QuestionTopic {
   gaps: string[];
+  /** The user's namespaces in the cluster, if their projects own all that no other project does. */
+  existingNamespaces: string[] | undefined;
 }
 
 const maxClusters = 10;
@@ -43,14 +51,12 @@ const searchedAwsKinds = [
 ];
 /** A chart often puts the name of its release before that of a workload. */
 const nameLabels = ['app.kubernetes.io/name', 'app'];
-/** What Kubernetes adds to the name of a workload for a pod: an ordinal, or one or two hashes without vowels. */
-const podSuffix = /-(?:\d+|(?:[b-df-hj-np-tv-xz\d]{6,10}-)?[b-df-hj-np-tv-xz2-9]{5})$/;
 
 /** Lists the words that can be names. `cart.shop` also has its parts, and the name of a pod that of its workload. */
 function listWords(text: string): ReadonlySet<string> {
   const words = text.toLowerCase().split(/[^\p{L}\d._-]+/u);
   return new Set(
-    words.flatMap((word) => [word, ...word.split('.')]).flatMap((word) => [word, word.replace(podSuffix, '')]),
+    words.flatMap((word) => [word, ...word.split('.')]).flatMap((word) => [word, inferWorkloadName(word) ?? word]),
   );
 }
 
@@ -75,11 +81,12 @@ export async function findTopic(
   const matches = await Promise.all(
     territories.slice(0, maxClusters).map(async (territory) => ({
       cluster: territory.cluster,
-      subjects: await searchCluster(ports, territory, search),
+      ...(await searchCluster(ports, territory, search)),
     })),
   );
   const toTopic = (topic: Omit<QuestionTopic, 'otherClusters'>, others: readonly { cluster: string }[] = []) => ({
     ...topic,
+    existingNamespaces: getProjectLimit(user) && matches.find(({ cluster }) => cluster === topic.cluster)?.listed,
     otherClusters: others.slice(0, maxClusters).map(({ cluster }) => cluster),
     gaps: [...gaps],
   });
@@ -87,7 +94,7 @@ export async function findTopic(
   const withWorkloads = matches.filter(({ subjects }) => subjects.some(({ kind }) => kind !== 'Namespace'));
   const [best, ...others] =
     withWorkloads.length > 0 ? withWorkloads : matches.filter(({ subjects }) => subjects.length > 0);
-  if (best) return toTopic(best, others);
+  if (best) return toTopic({ cluster: best.cluster, subjects: best.subjects }, others);
   const hasAws = await mayReadAws(ports, user);
   const resource = hasAws && named.length === 0 ? await searchAws(ports, search) : undefined;
   if (resource) return toTopic({ subjects: [resource] });
@@ -115,9 +122,7 @@ async function listTerritories(
   const territories = (await listConnectedClusters(ports, user.tenant)).map(
     ({ id: cluster, namespaces: connected }) => {
       const isOwn = (namespace?: string) => canAccessProject(user, findOwningProject(projects, { cluster, namespace }));
-      const assigned = projects
-        .flatMap(({ scopes }) => scopes)
-        .flatMap((scope) => (scope.cluster === cluster && scope.namespace) || []);
+      const assigned = listAssignedNamespaces(projects, cluster);
       return {
         cluster,
         isOwn,
@@ -150,7 +155,8 @@ const toGap =
     return [];
   };
 
-async function searchCluster({ clusters }: TopicPorts, territory: Territory, search: Search): Promise<Resource[]> {
+/** Returns what the words name in a cluster, and the user's namespaces if they had to be listed there. */
+async function searchCluster({ clusters }: TopicPorts, territory: Territory, search: Search) {
   const { cluster, namespaces, isOwn } = territory;
   const { words, session, gaps } = search;
   const namedFirst = namespaces?.toSorted((a, b) => Number(words.has(b)) - Number(words.has(a)));
@@ -171,11 +177,9 @@ async function searchCluster({ clusters }: TopicPorts, territory: Territory, sea
     ...workloads.map(({ metadata }) => metadata.namespace ?? ''),
     ...(await list('Namespace')).map(({ metadata }) => metadata.name),
   ];
-  return matchNames(
-    words,
-    workloads,
-    [...new Set(existing)].filter((name) => name !== '' && words.has(name) && isOwn(name)),
-  );
+  const own = [...new Set(existing)].filter((name) => name !== '' && isOwn(name));
+  const named = own.filter((name) => words.has(name));
+  return { subjects: matchNames(words, workloads, named), listed: namespaces ? undefined : own };
 }
 
 /** Selects the workloads that words name, and the named namespaces that have none of them. */

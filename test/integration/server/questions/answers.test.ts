@@ -68,6 +68,22 @@ describe('without a model', () => {
     });
   });
 
+  test("a workload's own incident is listed first, however many newer ones there are", async () => {
+    const server = await startTestServer();
+    for (const workload of ['cart', ...Array.from({ length: 50 }, (_, index) => `job-${index}x`)]) {
+      server.advance(1);
+      await administer(server, 'POST', '/incidents', {
+        title: `${workload} fails`,
+        ...shop,
+        workload,
+        triageOnly: true,
+      });
+    }
+    await server.drain();
+    expect((await server.incidents()).length).toBeGreaterThanOrEqual(50);
+    expect((await ask(server, 'Is cart healthy?')).overview?.incidents[0]?.title).toContain('cart');
+  });
+
   test('an AWS resource is found by its name', async () => {
     const server = await startReportServer(readReport('workers-stop-polling'), { env: {} });
     expect((await ask(server, 'Is jobs-worker healthy?')).overview).toMatchObject({
@@ -217,7 +233,7 @@ describe('a thread', () => {
     expect((await clientFor(server, 'ada')('GET', '/questions')).body.items).toMatchObject([{ id: thread }]);
   });
 
-  test('takes one question at a time, and a user can start only so many', async () => {
+  test('takes one question at a time, and a user can ask only so many', async () => {
     const server = await startTestServer();
     const ada = clientFor(server, 'ada');
     const thread = await sendQuestion(ada, 'Is cart healthy?');
@@ -225,8 +241,16 @@ describe('a thread', () => {
     for (const text of [' ', 'x'.repeat(2001)])
       expectProblem(await ada('POST', '/questions', { text }), 400, 'InvalidInput');
     expectProblem(await clientFor(server, 'vera')('POST', '/questions', { text: 'Why?' }), 403, 'Forbidden');
-    for (let count = 1; count < 30; count++) await sendQuestion(ada, 'Again?');
-    expectProblem(await ada('POST', '/questions', { text: 'Again?' }), 429, 'Throttled');
+    const expectThrottled = async (reason: string) => {
+      const response = await ada('POST', '/questions', { text: 'Again?' });
+      expectProblem(response, 429, 'Throttled');
+      expect(response.body.detail).toContain(reason);
+    };
+    for (let count = 1; count < 3; count++) await sendQuestion(ada, 'Again?');
+    await expectThrottled('no answer yet');
+    await server.drain();
+    for (let count = 3; count < 30; count++) await ask(server, 'Is web healthy?');
+    await expectThrottled('within an hour');
     server.advance(3601);
     await sendQuestion(ada, 'Again?');
   });

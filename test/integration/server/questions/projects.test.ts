@@ -74,7 +74,9 @@ async function setUp(shopScopes = listShopProjects('demo')[0]?.scopes.slice(0, 2
   const { server, requests } = await startServerWithLlm(
     {
       question(input, question) {
-        const batch = question.startsWith('Read') ? all.slice(10 * input.turn, 10 * input.turn + 10) : [];
+        const namespace = /^Read in (\w+)/.exec(question)?.[1] ?? 'payroll';
+        const planned: ScriptedCall[] = JSON.parse(JSON.stringify(all).replaceAll('payroll', namespace));
+        const batch = question.startsWith('Read') ? planned.slice(10 * input.turn, 10 * input.turn + 10) : [];
         return batch.length > 0 ? { calls: batch } : callAnswer({ statements: [buildStatement(input, 'It runs.')] });
       },
     },
@@ -158,6 +160,15 @@ test.for([
     expect(result).toEqual(await askAtOnce(unknown));
     expect(JSON.stringify(result)).not.toMatch(/canary|Deployment[^}]*ledger/);
   }
+  const readIn = async (namespace: string) => {
+    const { results, notes } = await ask(fay, `Read in ${namespace}`);
+    return [...results.map(({ from, text }) => `${from}: ${text}`), ...(notes ?? [])]
+      .join('\n')
+      .replaceAll(namespace, 'NAME')
+      .replace(/\d\d:\d\d:\d\d/g, 'TIME');
+  };
+  expect(await readIn('payroll')).toEqual(await readIn('nowhere'));
+  expect(await readIn('shop')).toContain('ledger: The object does not exist');
   expect((await ask(hal, 'Is ledger healthy?')).overview).toMatchObject({
     subjects: [{ name: 'ledger' }],
     notes: [{ namespace: 'payroll' }, { workload: 'ledger' }],

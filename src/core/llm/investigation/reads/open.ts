@@ -32,7 +32,7 @@ import { recordToolCall, type SourceToolCall } from '../../tool-call-audit.ts';
 import type { InvestigationSubject } from '../subject.ts';
 import { openAwsScope } from './aws/account.ts';
 import type { ToolContext } from './reader.ts';
-import { resolveReadScope } from './scope.ts';
+import { type ReadScope, resolveReadScope } from './scope.ts';
 
 /** What is read about: an incident, or the topic of a question outside one. `id` is what pays for the reads. */
 export interface ReadTarget
@@ -42,6 +42,8 @@ export interface ReadTarget
   > {
   /** Set to read in every project of the user. `project` then only selects evidence sources and repositories. */
   spansProjects?: true;
+  /** See {@link ReadScope.existingNamespaces}. */
+  existingNamespaces?: ReadScope['existingNamespaces'];
 }
 
 /** Returns the project that limits reads. For a user who has access to all projects, none limits a question. */

@@ -30,7 +30,15 @@ import type { SourceToolCall } from '../../tool-call-audit.ts';
 import { omitTerminationMessages } from '../../without-logs.ts';
 import type { InvestigationSubject } from '../subject.ts';
 import type { AwsScope } from './aws/account.ts';
-import { describeReadScope, isInReadScope, isSharedKind, limitObject, ownsCluster, type ReadScope } from './scope.ts';
+import {
+  describeReadScope,
+  isInReadScope,
+  isSharedKind,
+  limitObject,
+  mayRequest,
+  ownsCluster,
+  type ReadScope,
+} from './scope.ts';
 import { hasUnassignedSignals, limitUnassignedSignals, tracedKinds } from './unassigned-signals.ts';
 
 /** An observation that has no ID yet. */
@@ -112,7 +120,6 @@ export function createScopedReader(context: ToolContext): ScopedReader {
   const unreadableGroups = new Map<string, string>();
   let learned: Promise<unknown> | undefined;
 
-  const isRefused = (namespace: string | undefined) => namespace !== undefined && !isInReadScope(scope, namespace);
   const limit = (query: EvidenceQuery, found: QueryResult) =>
     limitResult(scope, query.namespace, sendLogs ? found : omitTerminationMessages(found));
 
@@ -129,7 +136,8 @@ export function createScopedReader(context: ToolContext): ScopedReader {
   }
 
   function read(query: EvidenceQuery): Promise<QueryResult> {
-    if (isRefused(query.namespace)) return Promise.resolve(refuse(scope));
+    const namespace = query.verb === 'get' && query.kind === 'Namespace' ? query.name : query.namespace;
+    if (!mayRequest(scope, namespace)) return Promise.resolve(refuse(scope));
     const result = results.get(formatQuery(query)) ?? runQuery(query);
     results.set(formatQuery(query), result);
     return result;
@@ -156,7 +164,7 @@ export function createScopedReader(context: ToolContext): ScopedReader {
   }
 
   async function search(list: ObjectList, selector?: ListSelector) {
-    if (isRefused(list.namespace)) return { result: refuse(scope), isCut: false };
+    if (!mayRequest(scope, list.namespace)) return { result: refuse(scope), isCut: false };
     if (list.namespace !== undefined || list.isClusterScoped) return searchList(list, selector);
     const namespaces = scope.connectedNamespaces;
     if (namespaces === undefined) {
@@ -194,7 +202,7 @@ export function createScopedReader(context: ToolContext): ScopedReader {
     search,
     unreadableGroups,
     async scanLog(query, period, budget) {
-      if (isRefused(query.namespace)) return { records: [], failure: refuse(scope).reason };
+      if (!mayRequest(scope, query.namespace)) return { records: [], failure: refuse(scope).reason };
       const live = await enqueue(scanLive, query, period, budget).catch(toGapReason);
       if (typeof live !== 'string') return live;
       const known = now === undefined ? recorded.get(formatQuery({ verb: 'logs', ...query })) : undefined;

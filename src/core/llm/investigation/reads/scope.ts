@@ -8,6 +8,7 @@ import {
   canAccessProject,
   findOwningProject,
   getProjectLimit,
+  listAssignedNamespaces,
   type Principal,
   type Project,
 } from '../../../../contracts/tenancy/project.ts';
@@ -27,12 +28,18 @@ export interface ReadScope {
   projectNamespaces?: readonly string[] | undefined;
   /** The readable namespaces to which the cluster's connection is limited. Absent if it covers the whole cluster. */
   connectedNamespaces?: readonly string[] | undefined;
+  /** If given, a request for any other namespace is refused, so that a refusal does not show that another project has it. */
+  existingNamespaces?: readonly string[] | undefined;
   /** Set if an owner lets every project read cluster-scoped custom resources. */
   readsClusterResources?: boolean | undefined;
 }
 
 /** Whether the objects, logs and signals of a namespace may be read. */
 export const isInReadScope = ({ isPermitted }: ReadScope, name: string): boolean => isPermitted?.(name) ?? true;
+
+/** Whether a tool may be asked for a namespace by its name. Undefined stands for all that are in scope. */
+export const mayRequest = (scope: ReadScope, name: string | undefined): boolean =>
+  name === undefined || (isInReadScope(scope, name) && (scope.existingNamespaces?.includes(name) ?? true));
 
 /** Whether a line of evidence, or a gap, may be shown. */
 export const isLineInScope = (scope: ReadScope, { ref }: Pick<CitedLine, 'ref'>): boolean =>
@@ -60,15 +67,15 @@ export interface Ownership {
  * project. For an incident without a project, that is all that no project owns.
  */
 export function resolveReadScope(
-  { namespace, workload }: Pick<ReadScope, 'namespace' | 'workload'>,
+  { namespace, workload, existingNamespaces }: Pick<ReadScope, 'namespace' | 'workload' | 'existingNamespaces'>,
   { calledNamespaces = [] }: ClusterStateRecord,
   { projects, cluster, project, user, spansProjects, shared, connected }: Ownership = { projects: [] },
 ): ReadScope {
-  const scopes = projects.flatMap(({ scopes }) => scopes).filter((scope) => scope.cluster === cluster);
-  const hasOtherOwners = scopes.length > 0 && !spansProjects;
+  const hasOtherOwners =
+    !spansProjects && projects.some(({ scopes }) => scopes.some((item) => item.cluster === cluster));
   if (!hasOtherOwners && project === undefined && connected === undefined && !(user && getProjectLimit(user)))
     return { namespace, workload };
-  const assigned = scopes.flatMap((scope) => scope.namespace ?? []);
+  const assigned = listAssignedNamespaces(projects, cluster);
   const isMember = user === undefined || canAccessProject(user, project);
   const common = isMember ? (shared?.namespaces ?? []).filter((name) => !assigned.includes(name)) : [];
   function isPermitted(name: string | undefined): boolean {
@@ -87,6 +94,7 @@ export function resolveReadScope(
     isPermitted,
     projectNamespaces: project === undefined ? undefined : [...known].filter(isPermitted),
     connectedNamespaces: connected?.filter(isPermitted),
+    existingNamespaces,
     readsClusterResources: isMember && shared?.clusterResources,
   };
 }
@@ -97,7 +105,7 @@ export function describeReadScope(scope: ReadScope): string {
   const names = scope.connectedNamespaces ?? (ownsCluster(scope) ? undefined : scope.projectNamespaces);
   if (names !== undefined)
     return names.length > 0 ? `only namespace ${truncateText(names.join(', '), 500)}` : 'no namespace';
-  return 'every namespace except those of other projects';
+  return `every ${scope.existingNamespaces ? 'existing ' : ''}namespace except those of other projects`;
 }
 
 /** Cluster-scoped kinds that the workloads of every project depend on. */

@@ -1,5 +1,5 @@
 import { MendgateError } from '../../../../contracts/common/errors.ts';
-import { findOwningProject } from '../../../../contracts/tenancy/project.ts';
+import { findOwningProject, listAssignedNamespaces } from '../../../../contracts/tenancy/project.ts';
 import type { Ports } from '../../ports/ports.ts';
 import { listProjects } from './projects.ts';
 
@@ -26,9 +26,7 @@ export async function loadProjectAccess(
   const projects = await listProjects(store, tenant);
   const findOwner = (namespace?: string) => findOwningProject(projects, { cluster, namespace });
   const isOwned = (namespace?: string) => audience.projects.some((id) => id === findOwner(namespace));
-  const assigned = projects
-    .flatMap(({ scopes }) => scopes)
-    .flatMap((scope) => (scope.cluster === cluster && scope.namespace) || []);
+  const assigned = listAssignedNamespaces(projects, cluster);
   if (isOwned()) return { ownsCluster: true, exceptions: assigned.filter((name) => !isOwned(name)) };
   const shared = (await settings?.read(tenant, 'llm'))?.value.projectsMayRead?.namespaces ?? [];
   const handed = [audience.namespace ?? []].flat().filter((name) => findOwner(name) === undefined);

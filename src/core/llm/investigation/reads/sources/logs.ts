@@ -11,7 +11,7 @@ import { condenseLogs } from '../condense.ts';
 import { createLogMatcher, listAlternatives, logPattern, Name, namespace, withOptions } from '../inputs.ts';
 import { describeMatches, describeUnread } from '../log-coverage.ts';
 import { type ToolContext, toNotice } from '../reader.ts';
-import { isInReadScope } from '../scope.ts';
+import { isInReadScope, mayRequest } from '../scope.ts';
 import {
   createRangeInput,
   createSourceInput,
@@ -57,7 +57,7 @@ export function createStoredLogsTool(context: ToolContext): AgentTool | undefine
     input,
     async run({ source, minutes, endMinutesAgo, filter, exclude, namespace = scope.namespace, ...fields }) {
       const from = withOptions(`stored logs from ${source.name}`, { namespace, ...fields, filter, exclude });
-      if (namespace !== undefined && !isInReadScope(scope, namespace))
+      if (!mayRequest(scope, namespace))
         return toNotice(from, `Refused: this investigation cannot read namespace ${namespace}.`);
       const texts = listAlternatives(filter);
       if (texts.length > maxSearches) return toNotice(from, `Refused: set at most ${maxSearches} texts in \`filter\`.`);
