@@ -2,6 +2,9 @@ import * as z from 'zod';
 import { AlertSource } from './alert.ts';
 import { TopicArn } from './sns.ts';
 
+/** How many of its secrets a webhook remembers. Its record is read for every delivery, so it must stay small. */
+export const maxIssuedSecrets = 30;
+
 /**
  * An endpoint that receives alerts at `POST /webhooks/<source>/<id>`. `secret` is the name of its secret, not the
  * value.
@@ -28,10 +31,14 @@ export const Webhook = z.strictObject({
    * but this record is read for every request.
    */
   secretHashes: z.array(z.string()).max(2).optional(),
+  /** The SHA-256 hashes of its latest secrets, newest first. Those that `secretHashes` lacks cannot be set again. */
+  issuedHashes: z.array(z.string()).max(maxIssuedSecrets).optional(),
   /** Either one rejects all requests. A removed webhook keeps its record, because its incidents refer to it. */
   status: z.enum(['disabled', 'removed']).optional(),
   /** The default cluster for alerts that do not specify one. */
   cluster: z.string().optional(),
+  /** The `cluster` that the server gave a built-in webhook. It is set while an owner has chosen another one. */
+  replacedCluster: z.string().nullable().optional(),
   /** The other clusters that its alerts may name. By default, all of the tenant's clusters. */
   clusters: z.array(z.string().min(1).max(200)).max(100).optional(),
   /** The name of a built-in mapping, or a CEL expression that converts `payload` to the format of the source. */

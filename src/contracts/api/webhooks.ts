@@ -32,8 +32,7 @@ nameSchema({ DeadLetterDetails }, 'A dead letter with its payload as text.');
 const ReplayResponse = DeliveryResponse.pick({ delivery: true, alerts: true });
 nameSchema({ ReplayResponse }, 'The delivery created by replaying a dead letter.');
 
-/** Replaces the settings of a webhook. The secret changes only if one is given. */
-export const UpdateWebhookRequest = Webhook.pick({ clusters: true, mapping: true }).extend({
+const WebhookSettings = Webhook.pick({ clusters: true, mapping: true }).extend({
   cluster: z.string().min(1).max(200).optional(),
   /** A secret that the sender already has, such as PagerDuty's signing secret. */
   secret: z
@@ -41,29 +40,44 @@ export const UpdateWebhookRequest = Webhook.pick({ clusters: true, mapping: true
     .regex(/^[!-~]{16,512}$/, 'must be 16 to 512 printable ASCII characters')
     .optional(),
 });
+
+function checkAuth({ auth, source }: Pick<Webhook, 'source' | 'auth'>, context: z.RefinementCtx): void {
+  const addIssue = (field: string, message: string) =>
+    context.addIssue({ code: 'custom', path: ['auth', field], message });
+  if (auth.kind === 'sns' && source !== 'cloudwatch')
+    addIssue('kind', 'SNS authentication is only supported for CloudWatch');
+  if (auth.kind === 'signature' && !alertSources[source].canSign)
+    addIssue('kind', `${source} does not sign its requests`);
+  if (auth.kind === 'header' && !/^[a-z0-9][a-z0-9-]{0,63}$/.test(auth.header))
+    addIssue('header', 'must be at most 64 lowercase letters, digits or hyphens');
+  if (auth.kind === 'basic' && !/^[\x21-\x39\x3b-\x7e]{1,64}$/.test(auth.user))
+    addIssue('user', 'must be at most 64 printable ASCII characters, without spaces or colons');
+}
+
+/** Replaces the settings of a webhook. The secret and the endpoint change only if they are given. */
+export const UpdateWebhookRequest = WebhookSettings.extend({
+  endpoint: Webhook.pick({ source: true, auth: true })
+    .superRefine(checkAuth)
+    .optional()
+    .describe('A new source, which changes the path, or a new way to authenticate.'),
+});
 export type UpdateWebhookRequest = z.infer<typeof UpdateWebhookRequest>;
 nameSchema({ UpdateWebhookRequest }, 'The new settings of a webhook.');
 
 /** A request to create a webhook. The server generates the secret unless one is given. */
 export const CreateWebhookRequest = Webhook.pick({ id: true, source: true, auth: true })
-  .extend(UpdateWebhookRequest.shape)
-  .superRefine(({ auth, source }, context) => {
-    const addIssue = (field: string, message: string) =>
-      context.addIssue({ code: 'custom', path: ['auth', field], message });
-    if (auth.kind === 'sns' && source !== 'cloudwatch')
-      addIssue('kind', 'SNS authentication is only supported for CloudWatch');
-    if (auth.kind === 'signature' && !alertSources[source].canSign)
-      addIssue('kind', `${source} does not sign its requests`);
-    if (auth.kind === 'header' && !/^[a-z0-9][a-z0-9-]{0,63}$/.test(auth.header))
-      addIssue('header', 'must be at most 64 lowercase letters, digits or hyphens');
-    if (auth.kind === 'basic' && !/^[\x21-\x39\x3b-\x7e]{1,64}$/.test(auth.user))
-      addIssue('user', 'must be at most 64 printable ASCII characters, without spaces or colons');
-  });
+  .extend(WebhookSettings.shape)
+  .superRefine(checkAuth);
 export type CreateWebhookRequest = z.infer<typeof CreateWebhookRequest>;
 nameSchema({ CreateWebhookRequest }, 'A request to create a webhook.');
 
 /** A webhook's path and authentication method, without its secret. */
-export const WebhookView = Webhook.omit({ secret: true, secretHashes: true }).extend({
+export const WebhookView = Webhook.omit({
+  secret: true,
+  secretHashes: true,
+  issuedHashes: true,
+  replacedCluster: true,
+}).extend({
   path: z.string(),
   /** Returned when the webhook is saved with a cluster that is not connected. */
   warning: z.string().optional(),
@@ -172,18 +186,18 @@ export const webhookRoutes = defineRoutes(
       idempotency: 'marker',
       response: WebhookCredentials,
       statuses: [201],
-      errors: ['Conflict'],
+      errors: ['Conflict', 'Unprocessable'],
     },
     'update-webhook': {
       endpoint: 'PUT /api/v1/webhooks/:webhook',
-      summary: 'Replace the clusters and mapping of a webhook, and optionally set its secret',
+      summary: 'Replace the clusters and mapping of a webhook, and optionally its secret or endpoint',
       access: { role: 'owner' },
       query: RotateSecretQuery,
       body: UpdateWebhookRequest,
       ifMatch: 'optional',
       etag: true,
       response: WebhookView,
-      errors: ['NotFound'],
+      errors: ['NotFound', 'Unprocessable'],
     },
     'set-webhook-status': {
       endpoint: 'POST /api/v1/webhooks/:webhook/status',

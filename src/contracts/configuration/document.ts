@@ -63,8 +63,8 @@ const WebhookEntry = z.strictObject({
   source: Webhook.shape.source,
   auth: Webhook.shape.auth.optional().describe("Defaults to the source's usual method."),
   cluster: UpdateWebhookRequest.shape.cluster.nullable().describe('Defaults to the first cluster. null means none.'),
-  clusters: Webhook.shape.clusters,
-  mapping: Webhook.shape.mapping,
+  clusters: Webhook.shape.clusters.nullable().describe('Without it, a webhook keeps its limit. null lifts it.'),
+  mapping: Webhook.shape.mapping.nullable().describe('Without it, a webhook keeps its mapping. null removes it.'),
   disabled: z.boolean().optional().describe('A document can disable a webhook, but cannot enable it again.'),
   secretEnv: secretIn('the secret that senders use'),
 });

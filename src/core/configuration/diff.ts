@@ -19,6 +19,8 @@ export type Snapshot = Record<SectionName, StoredEntries<object>>;
 export interface DiffOptions {
   /** Selects the declared entries to apply. By default, all are. */
   shouldApply?(entry: EntryRef): boolean;
+  /** Selects the entries of which only the secrets are applied. They keep their stored keys, or stay deleted. */
+  shouldKeepFields?(entry: EntryRef): boolean;
   /** Selects the undeclared entries to delete. By default, none is. */
   shouldPrune?(entry: EntryRef): boolean;
   /** Selects the stored secrets to write again. They cannot be read, so nothing else shows that one has changed. */
@@ -65,6 +67,7 @@ export function diffConfiguration(
       const ref = { section, name };
       if (options.shouldApply?.(ref) === false) continue;
       const stored = snapshot[section].get(name);
+      if (stored === undefined && options.shouldKeepFields?.(ref)) continue;
       const mayRestore = options.mayRestore?.(ref) ?? false;
       const context = { ...installation, name, stored: stored ?? undefined, mayRestore };
       const skipped = stored === null && !mayRestore ? removedNotice : explainSkip?.(entry, context);
@@ -87,10 +90,14 @@ export function diffConfiguration(
 }
 
 /** Returns what must be written to make the stored entry the declared one, or undefined if nothing must. */
-function diffEntry(ref: EntryRef, declared: object, context: EntryContext<object>, { isSecretChanged }: DiffOptions) {
+function diffEntry(ref: EntryRef, declared: object, context: EntryContext<object>, options: DiffOptions) {
+  const { isSecretChanged, shouldKeepFields } = options;
   const { complete, keepsSecrets, hasOneSecret } = getSection(ref.section);
-  const entry = complete?.(declared, context) ?? declared;
+  const completed = complete?.(declared, context) ?? declared;
   const before = context.stored?.entry;
+  // A secret is only sent to the address that is declared with it.
+  const keepsFields = before && shouldKeepFields?.(ref) && (keepsSecrets?.(completed, before, context) ?? true);
+  const entry = keepsFields ? copyVariables(ref, completed, before) : completed;
   const isEqual = before && isJsonEqual(toComparable(ref.section, before), toComparable(ref.section, entry));
   const areUsable = before && (isEqual || (keepsSecrets?.(entry, before, context) ?? true));
   const storedKeys = listEntrySecrets(ref, before ?? {}).map(({ key }) => key);
@@ -100,6 +107,13 @@ function diffEntry(ref: EntryRef, declared: object, context: EntryContext<object
   );
   if (isEqual && due.length === 0) return undefined;
   return { entry, secrets: hasOneSecret && due.length > 0 ? named : due };
+}
+
+/** Returns a stored entry in which each secret has the variable that is declared for it. */
+function copyVariables(ref: EntryRef, declared: object, stored: object): object {
+  const storedKeys = listEntrySecrets(ref, stored).map(({ key }) => key);
+  const named = listEntrySecrets(ref, declared).filter(({ key }) => storedKeys.includes(key));
+  return { ...stored, ...Object.fromEntries(named.map(({ key, variable }) => [key, variable])) };
 }
 
 /** Returns an entry without the names of its variables, which the server does not know. */

@@ -1,5 +1,6 @@
 // A deployment applies an entry of its document when that entry changes, and not at every start. Otherwise a restart
 // would undo what an owner has changed in the console, and bring back a secret that an owner has revoked.
+import { channelCredentialPrefix } from '../../contracts/channels/channel.ts';
 import type { EntryRef, Problem, SecretReference } from '../../contracts/configuration/document.ts';
 import type { provisioningPorts } from '../../contracts/deployment/wiring.ts';
 import type { Provisioned } from '../../contracts/store/items.ts';
@@ -75,9 +76,17 @@ async function applyDifference(
   const readSecret = async ({ variable }: SecretReference) => secrets.get(variable)?.value;
   const getVersion = (entries: typeof wanted, secret: SecretReference) =>
     entries[toEntryKey(secret)]?.secrets[secret.key];
+  const hasNewFields = (ref: EntryRef) => before[toEntryKey(ref)]?.entry !== wanted[toEntryKey(ref)]?.entry;
+  // A changed channel needs its own credential, which an owner may have deleted with it.
+  const neededCredentials = Object.keys(file.document.channels)
+    .filter((name) => hasNewFields({ section: 'channels', name }))
+    .map((name) => channelCredentialPrefix + name);
+  const isEdited = (ref: EntryRef) =>
+    hasNewFields(ref) || (ref.section === 'credentials' && neededCredentials.includes(ref.name));
   const plan = await planConfiguration(target, file.document, {
     readSecret,
-    shouldApply: (ref) => !isJsonEqual(before[toEntryKey(ref)], wanted[toEntryKey(ref)]),
+    shouldApply: (ref) => isEdited(ref) || !isJsonEqual(before[toEntryKey(ref)], wanted[toEntryKey(ref)]),
+    shouldKeepFields: (ref) => !isEdited(ref),
     shouldPrune: (ref) => toEntryKey(ref) in before,
     isSecretChanged: (secret) => getVersion(before, secret) !== getVersion(wanted, secret),
     mayRestore: (ref) => removed.includes(toEntryKey(ref)),

@@ -76,7 +76,8 @@ export async function upsertWebhook(store: Store, webhook: Webhook): Promise<voi
   const existing = item && parseItem(schemas.webhook, item);
   // A user removed the built-in webhook and added another with its ID.
   if (existing && (existing.value.source !== webhook.source || existing.value.auth.kind !== webhook.auth.kind)) return;
-  const updated = { ...existing?.value, ...webhook };
+  const { cluster } = existing?.value.replacedCluster === undefined ? webhook : existing.value;
+  const updated = { ...existing?.value, ...webhook, cluster };
   if (JSON.stringify(existing?.value) === JSON.stringify(updated)) return;
   await store.write([upsertItem(schemas.webhook, key, existing, updated)]);
 }

@@ -63,6 +63,19 @@ test.for<[object, string]>([
   [{ ingress: { host: 'https://mendgate.example.com' } }, 'host'],
 ])('rejects %j', ([values, message]) => expect(render(values)).rejects.toThrow(message));
 
+test.for<[object, string | undefined]>([
+  [{}, undefined],
+  [{ users: {}, webhooks: {}, channels: {} }, undefined],
+  [{ users: { ada: { role: 'owner' } } }, 'configuration.yaml'],
+  [{ configuration: {} }, 'configuration.yaml'],
+  [{ configuration: '' }, 'configuration.yaml'],
+])('with the values %j, the document to apply is %s', async ([values, file]) => {
+  const manifest = (await render(values)).find(
+    ({ kind, metadata }) => kind === 'ConfigMap' && metadata.name === 'mendgate',
+  );
+  expect(parse(ConfigMap.parse(manifest).data['mendgate.yaml'] ?? '').provision).toBe(file);
+});
+
 /** Runs the chart's check of its configuration on the rendered files, as its pod does before an installation. */
 async function checkValues(values: object, secret: Record<string, string>) {
   const manifests = await render(values);

@@ -168,7 +168,7 @@ test('pruning is refused if it would break a reference, or leave no owner who ca
 });
 
 test('a file restores no access that an owner has revoked', async () => {
-  const { api, change, isAccepted } = await startInstallation();
+  const { api, apply, change, isAccepted } = await startInstallation();
   await change(`${webhook}projects: {shop: {}}`);
   const params = { webhook: 'alerts' };
   await api.call('update-user', { params: { user: 'ada' }, body: { roles: [] }, ifMatch: '"1"' });
@@ -182,12 +182,46 @@ test('a file restores no access that an owner has revoked', async () => {
   const { secret = '' } = await api.call('rotate-webhook-secret', { params, query: { revoke: 'true' } });
   await change(webhook.replace('source:', 'cluster: other, source:'));
   expect([await isAccepted(sampleSecrets.ALERTS_SECRET), await isAccepted(secret)]).toEqual([false, true]);
+  const attempts = [
+    await apply(webhook, '--yes', '--update-secret', 'ALERTS_SECRET'),
+    await apply(webhook.replace('alertmanager', 'grafana'), '--yes'),
+  ];
+  for (const { stderr } of attempts) expect(stderr).toContain('webhooks.alerts: this secret was revoked');
+  expect([await isAccepted(sampleSecrets.ALERTS_SECRET), await isAccepted(secret)]).toEqual([false, true]);
   await api.call('set-webhook-status', { params, body: { disabled: true } });
   expect((await change(webhook)).stderr).toContain('stays disabled');
   expect(await isAccepted(secret)).toBe(false);
   await api.call('remove-webhook', { params });
   expect((await change(webhook)).stderr).toContain('webhooks.alerts: was removed');
   expect(await isAccepted(sampleSecrets.ALERTS_SECRET)).toBe(false);
+});
+
+test('a webhook keeps its limit and mapping until the file removes them, and changes its endpoint in place', async () => {
+  const { server, api, apply, change, isAccepted } = await startInstallation();
+  const declare = (keys: string) => `webhooks: {alerts: {${keys}}}`;
+  const read = () => api.call('get-webhook', { params: { webhook: 'alerts' } });
+  await change(declare('source: alertmanager, secretEnv: ALERTS_SECRET, clusters: [demo], mapping: payload'));
+  expect((await change(webhook)).stderr).toContain('stays limited');
+  expect(await read()).toMatchObject({ clusters: ['demo'], mapping: 'payload' });
+  await change(declare('source: alertmanager, clusters: null, mapping: null'));
+  const { clusters, mapping } = await read();
+  expect([clusters, mapping]).toEqual([undefined, undefined]);
+
+  await change(declare('source: grafana, secretEnv: ALERTS_SECRET'));
+  expect((await read()).path).toBe('/webhooks/grafana/alerts');
+  await change(webhook);
+  expect(await isAccepted(sampleSecrets.ALERTS_SECRET)).toBe(true);
+  await change(declare('source: cloudwatch, auth: {kind: sns, topics: ["arn:aws:sns:us-east-1:123456789012:alarms"]}'));
+  expect(await server.ports.secrets.read('webhook.alerts')).toEqual([]);
+  expect((await apply(declare('source: alertmanager'), '--yes')).stderr).toContain('secretEnv: is required');
+});
+
+test('two invitations of one address are refused before anything changes', async () => {
+  const target = await openTarget((await startInstallation()).api);
+  const site = { ...target.site, signIn: { kind: 'oidc' } } as typeof target.site;
+  const users = 'users: {a: {role: viewer, email: a@example.com}, b: {role: viewer, email: A@example.com}}';
+  const { problems } = await planConfiguration({ ...target, site }, parseConfiguration(users, 'f.yaml').document, {});
+  expect(problems.map(({ path }) => path.join('.'))).toEqual(['users.a.email', 'users.b.email']);
 });
 
 test('a secret is stored again only on request, or for a new address', async () => {

@@ -110,6 +110,32 @@ test('a restart undoes no change of an owner, and a changed entry restores no ac
   });
 });
 
+test('a new secret undoes no change of an owner, and a changed channel gets its credential back', async () => {
+  const data = createTempDir();
+  const params = { webhook: 'alerts' };
+  const webhooks = { ...declared.webhooks, generic: { source: 'generic', cluster: 'edge' } };
+  const { pager } = declared.channels;
+  const document = { webhooks, channels: { pager, other: pager } };
+  await withServer(toOptions(data, document), async (api) => {
+    await api.call('update-webhook', { params, body: { cluster: 'other', mapping: 'payload' } });
+    for (const channel of ['pager', 'other']) {
+      await api.call('delete-channel', { params: { channel } });
+      await api.call('delete-credential', { params: { credential: `channel-${channel}` } });
+    }
+  });
+  const rotated = { TOKEN: 'the-second-token-of-alertmanager', KEY: 'another-key' };
+  const channels = { pager, other: { ...pager, minSeverity: 'high' } };
+  const errors = await withServer(toOptions(data, { webhooks, channels }, rotated), async (api) => {
+    expect(await isAccepted(api, rotated.TOKEN)).toBe(true);
+    expect(await api.call('get-webhook', { params })).toMatchObject({ cluster: 'other', mapping: 'payload' });
+    expect((await api.call('list-credentials')).items).toMatchObject([{ name: 'channel-other' }]);
+    expect((await api.call('list-channels')).items).toMatchObject([{ name: 'other' }]);
+    // Each start also sets up the built-in webhooks.
+    expect((await api.call('get-webhook', { params: { webhook: 'generic' } })).cluster).toBe('edge');
+  });
+  expect(errors).toEqual([]);
+});
+
 test('what an earlier release has provisioned is not applied again, and is removed with its declaration', async () => {
   const data = createTempDir();
   const bob = { role: 'viewer' };

@@ -8,7 +8,11 @@
 {{- with .Values.cluster.prometheus }}
   {{- fail (printf "Replace cluster.prometheus with cluster.evidence: [{type: prometheus, url: %q}]" .) }}
 {{- end }}
-{{- $config := merge (deepCopy .Values.config) (dict "host" "0.0.0.0" "clusters" "clusters.yaml" "provision" "configuration.yaml" "defaultConfig" "../settings") }}
+{{- $config := merge (deepCopy .Values.config) (dict "host" "0.0.0.0" "clusters" "clusters.yaml" "defaultConfig" "../settings") }}
+{{- /* An upgrade that forgets --set-file must not remove all that the file has declared. */}}
+{{- if or (not (kindIs "invalid" .Values.configuration)) .Values.users .Values.webhooks .Values.channels }}
+  {{- $_ := set $config "provision" "configuration.yaml" }}
+{{- end }}
 {{- $service := print "mendgate." .Release.Namespace }}
 {{- $names := list "mendgate" $service (print $service ".svc") (print $service ".svc." .Values.cluster.domain) }}
 {{- $_ := set $config "allowedHost" (concat $names ($config.allowedHost | default list)) }}

@@ -2,6 +2,7 @@ import type { UserView } from '../../../contracts/api/users.ts';
 import { Role } from '../../../contracts/auth/user.ts';
 import type { Entry } from '../../../contracts/configuration/document.ts';
 import { ownerUserId } from '../../../contracts/tenancy/tenant.ts';
+import { normalizeEmail } from '../../platform/access/auth/invitations.ts';
 import { assertNoOverlap } from '../../platform/access/tenancy/projects.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import { findRefusal, hasBuiltIns, readEach, referToEach, type Section, type Stored } from '../section.ts';
@@ -82,13 +83,18 @@ export const users: Section<UserEntry> = {
     if (context.name === ownerUserId && hasBuiltIns(context) && role !== 'owner')
       yield { path: ['role'], message: 'must be owner, because this is the built-in owner' };
   },
-  *check({ email, subject }, { stored, site: { signIn } }) {
+  *check({ email, subject }, { name, stored, result, site: { signIn } }) {
     if (stored && subject !== stored.entry.subject)
       yield { path: ['subject'], message: 'cannot be changed. Add a user with another ID' };
     else if (!stored && subject !== undefined && signIn.kind === 'link' && !signIn.sso)
       yield { path: ['subject'], message: 'needs an OIDC issuer, and this server has none' };
     if (signIn.kind === 'oidc' && email === undefined && subject === undefined)
       yield { path: [], message: 'needs an email or a subject to sign in' };
+    // An address can only be invited as one user.
+    const invited = signIn.kind === 'oidc' && subject === undefined && normalizeEmail(email);
+    for (const [id, other] of invited ? result.users : [])
+      if (id !== name && other.subject === undefined && normalizeEmail(other.email) === invited)
+        yield { path: ['email'], message: `is also the address of users.${id}` };
   },
   *checkReplaced(before, { result, site }) {
     // A user who is only invited cannot prevent a lockout.

@@ -15,7 +15,6 @@ type WebhookEntry = Entry<'webhooks'>;
 
 const getAuth = ({ source, auth }: WebhookEntry) => auth ?? alertSources[source].auth;
 
-/** The source and the authentication of a webhook cannot be changed, so one with others is created again. */
 const isSameEndpoint = (a: WebhookEntry, b: WebhookEntry): boolean =>
   a.source === b.source && isJsonEqual(getAuth(a), getAuth(b));
 
@@ -25,8 +24,8 @@ const isBuiltIn = (id: string, entry: WebhookEntry, installation: Installation):
 
 const toSettings = ({ cluster, clusters, mapping }: WebhookEntry, secret?: string) => ({
   cluster: cluster ?? undefined,
-  clusters,
-  mapping,
+  clusters: clusters ?? undefined,
+  mapping: mapping ?? undefined,
   secret,
 });
 
@@ -41,21 +40,35 @@ export const webhooks: Section<WebhookEntry> = {
     return readEach<WebhookEntry>(names, async (webhook) => {
       const { body, etag } = await client.callWithEtag('get-webhook', { params: { webhook } });
       const { source, auth, cluster = null, clusters, mapping, status } = body;
-      const entry = { source, auth, cluster, clusters, mapping, disabled: status === 'disabled' || undefined };
-      if (isBuiltIn(webhook, entry, target))
-        return { entry, etag, initial: { source, auth, cluster: target.clusters[0] ?? null } };
-      return { entry: { ...entry, secretEnv: auth.kind === 'sns' ? undefined : storedSecret }, etag };
+      const isOwn = !isBuiltIn(webhook, { source, auth }, target);
+      const secretEnv = isOwn && auth.kind !== 'sns' ? storedSecret : undefined;
+      const disabled = status === 'disabled' || undefined;
+      const exported = { source, auth, cluster, clusters, mapping, disabled, secretEnv };
+      const entry = { ...exported, clusters: clusters ?? null, mapping: mapping ?? null };
+      const initial = { source, auth, cluster: target.clusters[0] ?? null, clusters: null, mapping: null };
+      return { entry, exported, etag, ...(!isOwn && { initial }) };
     });
   },
-  complete: (entry, { clusters, stored, mayRestore }) => ({
-    ...entry,
-    auth: getAuth(entry),
-    cluster: entry.cluster === undefined ? (clusters[0] ?? null) : entry.cluster,
-    disabled: entry.disabled || (stored?.entry.disabled && !mayRestore) || undefined,
-  }),
-  explainKept({ disabled }, { stored, mayRestore }) {
-    if (disabled || mayRestore || !stored?.entry.disabled) return undefined;
-    return 'was disabled on the server, and stays disabled. Enable it in the console';
+  complete(entry, { clusters, stored, mayRestore }) {
+    // A mapping only fits the source that it was written for.
+    const storedMapping = stored?.entry.source === entry.source ? stored.entry.mapping : undefined;
+    return {
+      ...entry,
+      auth: getAuth(entry),
+      cluster: entry.cluster === undefined ? (clusters[0] ?? null) : entry.cluster,
+      clusters: entry.clusters === undefined ? (stored?.entry.clusters ?? null) : entry.clusters,
+      mapping: entry.mapping === undefined ? (storedMapping ?? null) : entry.mapping,
+      disabled: entry.disabled || (stored?.entry.disabled && !mayRestore) || undefined,
+    };
+  },
+  explainKept({ source, disabled, clusters, mapping }, { stored, mayRestore }) {
+    if (stored?.entry.disabled && !disabled && !mayRestore)
+      return 'was disabled on the server, and stays disabled. Enable it in the console';
+    if (stored?.entry.clusters && clusters === undefined)
+      return 'stays limited to its clusters. To lift the limit, set clusters: null';
+    if (stored?.entry.mapping && mapping === undefined && stored.entry.source === source)
+      return 'keeps its mapping. To remove it, set mapping: null';
+    return undefined;
   },
   keepsSecrets: isSameEndpoint,
   *checkDeclared(entry, context) {
@@ -74,24 +87,23 @@ export const webhooks: Section<WebhookEntry> = {
         ? { path: ['secretEnv'], message: `the value of ${secretEnv} ${message}` }
         : { path, message };
     yield* findRefusal(['mapping'], () => assertWebhookSettings({ source, auth }, toSettings(entry)));
-    const isNew = !stored || !isSameEndpoint(entry, stored.entry);
     if (secretEnv !== undefined && auth.kind === 'sns')
       yield { path: ['secretEnv'], message: 'is not allowed, because SNS signs its messages' };
     // An export of a built-in webhook names no secret. Where it is not built in, the server generates one.
-    if (secretEnv === undefined && isNew && auth.kind !== 'sns' && id !== source)
+    const needsSecret = stored ? getAuth(stored.entry).kind === 'sns' : id !== source;
+    if (secretEnv === undefined && needsSecret && auth.kind !== 'sns')
       yield { path: ['secretEnv'], message: 'is required. Name the variable that has the secret' };
   },
   async put(entry, { client, name: id, stored, precondition, secrets }) {
     const params = { webhook: id };
-    const body = toSettings(entry, secrets.secretEnv);
-    const isKept = stored !== undefined && isSameEndpoint(entry, stored.entry);
-    if (stored && !isKept) await client.call('remove-webhook', { params });
-    const { warning } = isKept
+    const settings = toSettings(entry, secrets.secretEnv);
+    const endpoint = { source: entry.source, auth: getAuth(entry) };
+    const body = { ...settings, ...(stored && !isSameEndpoint(entry, stored.entry) && { endpoint }) };
+    const { warning } = stored
       ? await client.call('update-webhook', { params, query: { revoke: 'true' }, body, ...precondition })
-      : (await client.call('add-webhook', { body: { id, source: entry.source, auth: getAuth(entry), ...body } }))
-          .webhook;
+      : (await client.call('add-webhook', { body: { id, ...endpoint, ...settings } })).webhook;
     const disabled = entry.disabled === true;
-    if (disabled !== (isKept && stored.entry.disabled === true))
+    if (disabled !== (stored?.entry.disabled === true))
       await client.call('set-webhook-status', { params, body: { disabled } });
     return [warning];
   },

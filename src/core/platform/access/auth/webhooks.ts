@@ -1,5 +1,5 @@
 import { AlertSource } from '../../../../contracts/alerts/alert.ts';
-import { type Webhook, webhookSecretPrefix } from '../../../../contracts/alerts/webhook.ts';
+import { maxIssuedSecrets, type Webhook, webhookSecretPrefix } from '../../../../contracts/alerts/webhook.ts';
 import type {
   CreateWebhookRequest,
   UpdateWebhookRequest,
@@ -65,17 +65,17 @@ const builtInIds: readonly string[] = [...AlertSource.options, 'api', 'probes'];
 
 type WebhookPorts = Pick<Ports, 'store' | 'clock' | 'ids' | 'secretWriter'>;
 
-/** Converts a webhook to its API representation, with its path and without the secret name. */
-export const toWebhookView = ({ secret: _name, secretHashes: _hashes, ...webhook }: Webhook): WebhookView => ({
-  ...webhook,
-  path: `/webhooks/${webhook.source}/${webhook.id}`,
-});
+/** Converts a webhook to its API representation, with its path and without anything about its secrets. */
+export function toWebhookView({ id, tenant, source, auth, status, cluster, clusters, mapping }: Webhook): WebhookView {
+  return { id, tenant, source, auth, status, cluster, clusters, mapping, path: `/webhooks/${source}/${id}` };
+}
 
 /**
  * Creates a webhook and its secret. The record is written first, so that a duplicate ID cannot rotate the secret of an
  * existing webhook.
  *
- * @throws MendgateError `Conflict` if the ID is in use, or `Forbidden` if it is reserved for the primary tenant.
+ * @throws MendgateError `Conflict` if the ID is in use, `Forbidden` if it is reserved for the primary tenant, or
+ * `Unprocessable` for a revoked secret.
  */
 export async function addWebhook(
   ports: WebhookPorts,
@@ -96,11 +96,14 @@ export async function addWebhook(
         `webhook ${webhook.id} already exists`,
         'Choose another ID, or rotate the secret of the existing webhook.',
       );
+    const earlier = { secretHashes: stored?.value.secretHashes, issuedHashes: stored?.value.issuedHashes };
+    assertNotRevoked(earlier, input.secret);
+    const next = admitSecret({ ...webhook, ...earlier }, secret, stored !== undefined);
     const { id, source, auth, cluster } = webhook;
     const detail = { source, auth: auth.kind, cluster: cluster ?? null };
     return {
       output: null,
-      writes: [upsertItem(schemas.webhook, key, stored, stored ? admitSecret(webhook, secret, true) : webhook)],
+      writes: [upsertItem(schemas.webhook, key, stored, next)],
       log: [{ at: clock.now(), actor: by, event: 'webhook_added', subject: id, detail }],
     };
   });
@@ -140,23 +143,36 @@ interface WebhookUpdate {
 /**
  * Replaces the settings of a webhook. A new secret takes effect like a rotation.
  *
- * @throws MendgateError `NotFound` if the tenant has no such webhook, or `InvalidInput` for an invalid mapping.
+ * @throws MendgateError `NotFound` if the tenant has no such webhook, `InvalidInput` for an invalid mapping, or
+ * `Unprocessable` for a revoked secret.
  */
 export async function updateWebhook(
   ports: WebhookPorts,
   { tenant, by, id, input, revoke = false, precondition }: WebhookUpdate,
 ): Promise<Stored<Webhook>> {
   const { store, clock } = ports;
-  const { secret: givenSecret, ...settings } = input;
+  const { secret: givenSecret, endpoint, cluster, clusters, mapping } = input;
   await commit(store, { tenant, incident: tenantLogId }, async () => {
     const stored = await requireWebhook(store, tenant, id);
     await assertVersion(store, precondition, { tenant, type: 'webhook', name: id, etag: getWebhookEtag(stored) });
-    const { source, auth, secret, secretHashes, status } = stored.value;
-    const next = { id, tenant, source, auth, secret, secretHashes, status, ...settings };
-    assertWebhookSettings(stored.value, input);
+    const replacedCluster = findReplacedCluster(stored.value, cluster);
+    const next = { ...stored.value, ...endpoint, cluster, replacedCluster, clusters, mapping };
+    assertWebhookSettings(next, input);
+    if (stored.value.auth.kind === 'sns' && next.auth.kind !== 'sns' && givenSecret === undefined)
+      throw new MendgateError(
+        'InvalidInput',
+        'secret: is required',
+        'An SNS webhook has no secret that it could keep.',
+      );
+    assertNotRevoked(next, givenSecret);
     await assertClusterOwner(store, tenant, listClusters(input));
-    const { cluster = null, clusters = null, mapping = null } = settings;
-    const detail = { cluster, clusters, mapping, rotated: givenSecret !== undefined };
+    const detail = {
+      ...(endpoint && { source: endpoint.source, auth: endpoint.auth.kind }),
+      cluster: cluster ?? null,
+      clusters: clusters ?? null,
+      mapping: mapping ?? null,
+      rotated: givenSecret !== undefined,
+    };
     return {
       output: null,
       writes: [updateItem(schemas.webhook, stored, givenSecret ? admitSecret(next, givenSecret, revoke) : next)],
@@ -164,9 +180,16 @@ export async function updateWebhook(
     };
   });
   const updated = await requireWebhook(store, tenant, id);
+  if (endpoint?.auth.kind === 'sns') await ports.secretWriter.remove(updated.value.secret);
   if (givenSecret)
     await issueSecret(ports, updated.value, 'The settings were saved. Set the secret again.', givenSecret);
   return updated;
+}
+
+/** A built-in webhook follows the server's first cluster, unless an owner has chosen another one. */
+function findReplacedCluster(webhook: Webhook, chosen: string | undefined): Webhook['replacedCluster'] {
+  const { id, source, cluster = null, replacedCluster = cluster } = webhook;
+  return id === source && replacedCluster !== (chosen ?? null) ? replacedCluster : undefined;
 }
 
 interface SecretRotation {
@@ -174,25 +197,39 @@ interface SecretRotation {
   by: Actor;
   id: string;
   revoke: boolean;
-  secret?: string;
 }
 
 /** Returns the webhook as it is once it has a new secret. */
 function admitSecret(webhook: Webhook, secret: string, revokesOthers: boolean): Webhook {
   const kept = revokesOthers ? [] : webhook.secretHashes?.slice(0, 1);
-  return kept ? { ...webhook, secretHashes: [sha256Hex(secret), ...kept] } : webhook;
+  const hash = sha256Hex(secret);
+  const issued = new Set([hash, ...(webhook.issuedHashes ?? webhook.secretHashes ?? [])]);
+  return { ...webhook, secretHashes: kept && [hash, ...kept], issuedHashes: [...issued].slice(0, maxIssuedSecrets) };
+}
+
+/** A pipeline or a colleague's shell can still have a secret after an owner has revoked it. */
+function assertNotRevoked(webhook: Pick<Webhook, 'secretHashes' | 'issuedHashes'>, secret: string | undefined): void {
+  if (secret === undefined) return;
+  const hash = sha256Hex(secret);
+  if (webhook.issuedHashes?.includes(hash) && webhook.secretHashes?.includes(hash) === false)
+    throw new MendgateError(
+      'Unprocessable',
+      'this secret was revoked or replaced, and cannot be used again',
+      'Use the current secret or a new one, as from `openssl rand -hex 24`.',
+    );
 }
 
 /**
- * Sets a new secret, by default a generated one. The previous one stays valid until the next rotation, or with `revoke` stops working at once.
+ * Generates a new secret. The previous one stays valid until the next rotation, or with `revoke` stops working at once.
  *
  * @throws MendgateError `NotFound` if the tenant has no such webhook, or `Unprocessable` for an SNS webhook.
  */
 export async function rotateWebhookSecret(
   ports: WebhookPorts,
-  { tenant, by, id, revoke, secret = ports.ids.secret() }: SecretRotation,
+  { tenant, by, id, revoke }: SecretRotation,
 ): Promise<WebhookCredentials> {
   const { store, clock } = ports;
+  const secret = ports.ids.secret();
   const { value: webhook } = await requireWebhook(store, tenant, id);
   if (webhook.auth.kind === 'sns')
     throw new MendgateError(
@@ -203,11 +240,10 @@ export async function rotateWebhookSecret(
   // Write the audit entry first: an entry for a failed rotation is better than a rotation without an entry.
   await commit(store, { tenant, incident: tenantLogId }, async () => {
     const stored = await requireWebhook(store, tenant, id);
-    const next = admitSecret(stored.value, secret, revoke);
     const detail = { source: webhook.source, revoked: revoke };
     return {
       output: null,
-      writes: next === stored.value ? [] : [updateItem(schemas.webhook, stored, next)],
+      writes: [updateItem(schemas.webhook, stored, admitSecret(stored.value, secret, revoke))],
       log: [{ at: clock.now(), actor: by, event: 'webhook_secret_rotated', subject: id, detail }],
     };
   });
