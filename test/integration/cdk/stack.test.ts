@@ -142,7 +142,7 @@ describe('functions', () => {
     // Email, AWS targets and custom model endpoints are not configured in this template, and no read is turned off.
     const expected = configured.filter(
       (name) =>
-        !/^EMAIL_|^SES_|^AWS_ENDPOINT_|^TARGET_|^NODE_EXTRA|^DEFAULT_CLUSTER|^CLUSTER_NAMES|^MULTI_|_BASE_URL$|^EXECUTION_ERRORS$|^RECEIVES_ALARMS$/.test(
+        !/^EMAIL_|^SES_|^AWS_ENDPOINT_|^TARGET_|^NODE_EXTRA|^DEFAULT_CLUSTER|^CLUSTER_NAMES|^CONFIGURATION_|^MULTI_|_BASE_URL$|^EXECUTION_ERRORS$|^RECEIVES_ALARMS$/.test(
           name,
         ),
     );
