@@ -75,11 +75,15 @@ export function addTriggers(
     maxAge: Duration.minutes(30),
   });
   // An invocation must not start after CloudFormation has stopped waiting for it.
-  addFailureDestination(new Construct(scope, 'MigrationRequests'), {
-    handler: functions.get('migrator'),
-    deadLetterQueue: undeliveredEvents,
-    retries: 2,
-    maxAge: Duration.minutes(20),
-  });
+  for (const [id, name] of [
+    ['MigrationRequests', 'migrator'],
+    ['ProvisioningRequests', 'provisioner'],
+  ] as const)
+    addFailureDestination(new Construct(scope, id), {
+      handler: functions.get(name),
+      deadLetterQueue: undeliveredEvents,
+      retries: 2,
+      maxAge: Duration.minutes(20),
+    });
   return { alarmRule };
 }

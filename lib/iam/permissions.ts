@@ -81,6 +81,7 @@ const triggerPermissions: Readonly<Partial<Record<FunctionId, readonly FunctionP
   ],
   provisioner: [
     { actions: ['secretsmanager:GetSecretValue'], resource: 'Secrets', scope: { under: configurationSecretPrefix } },
+    { actions: ['sqs:SendMessage'], resource: 'UndeliveredEvents' },
   ],
   migrator: [
     { actions: [...storePermissions.actions, 'dynamodb:Scan'], resource: 'IncidentsTable' },

@@ -13,7 +13,9 @@ import {
 /** The functions whose callers wait for them. Any other that a function may invoke counts as invoked asynchronously. */
 const awaitedFunctions = ['mendgate-renderer', 'mendgate-connection-tester'];
 
-const template = readAllResources(synthesizeStack({ config: 'deployments/example.ts' }));
+const template = readAllResources(
+  synthesizeStack({ config: 'deployments/example.ts', configuration: 'deploy/configuration.yaml' }),
+);
 const list = (type: string) => findResources(template, `AWS::${type}`).map(([, { Properties }]) => Properties);
 const follow = (reference: unknown) => template.Resources[getLogicalId(reference) ?? ''];
 const getFunctionName = (arn: unknown): string | undefined =>
@@ -52,7 +54,10 @@ function listAsynchronousFunctions(): Set<string | undefined> {
   const byFunctions = list('Lambda::Function')
     .flatMap(({ Role }) => listAllowed(Role, 'lambda:InvokeFunction').map(getFunctionName))
     .filter((name) => !awaitedFunctions.includes(String(name)));
-  return new Set([...byServices, ...bySchedules, ...byFunctions]);
+  const byDeployments = findResources(template, 'Custom::Configuration').map(([, { Properties }]) =>
+    getFunctionName(Properties.ServiceToken),
+  );
+  return new Set([...byServices, ...bySchedules, ...byFunctions, ...byDeployments]);
 }
 
 test('every function that is invoked asynchronously has a maximum age, a failure destination and an alarm', () => {

@@ -64,7 +64,7 @@ const triggerPermissions: Readonly<Record<string, readonly string[]>> = {
   'workflow-failure': ['sqs:SendMessage UndeliveredEvents'],
   'cluster-reader': ['sqs:SendMessage UndeliveredEvents'],
   'change-recorder': ['lambda:InvokeFunction ChangeRecorder', 'sqs:SendMessage UndeliveredEvents'],
-  provisioner: ['secretsmanager:GetSecretValue Secrets configuration'],
+  provisioner: ['secretsmanager:GetSecretValue Secrets configuration', 'sqs:SendMessage UndeliveredEvents'],
   migrator: [
     ...['GetItem', 'Query', 'Scan', 'PutItem', 'DeleteItem', 'ConditionCheckItem'].map(
       (action) => `dynamodb:${action} IncidentsTable`,

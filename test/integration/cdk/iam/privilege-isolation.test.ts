@@ -178,7 +178,7 @@ test('no function reaches the provisioner or its secrets, and it changes only wh
   expect([user, token, keys.killSwitch(tenant), keys.approvalRequest(tenant, 'i', 'a')].filter(canWrite)).toEqual([
     user,
   ]);
-  expect(statements.flatMap(({ Action }) => toArray(Action)).join()).not.toMatch(/kms:Sign|sts:|states:|lambda:|sqs:/);
+  expect(statements.flatMap(({ Action }) => toArray(Action)).join()).not.toMatch(/kms:Sign|sts:|states:|lambda:/);
 });
 
 describe('models and knowledge', () => {
