@@ -32,11 +32,17 @@ function writeFile(name: string, text: string): string {
   return path;
 }
 
-/** Writes the file of the guide's first deployment, with further options. The reader supplies a `caFile` themselves. */
+/** Writes the file of the guide's first deployment, with further options. The reader supplies the files that they name. */
 function writeMergedFile(options: object): string {
   const first = files.find(({ page }) => page === 'docs/guides/deploy-aws.md') ?? expect.unreachable();
   const certificates = 'caFile' in options && { caFile: writeFile('ca.pem', rootCertificates[0] ?? '') };
-  const merged = { ...(importConfigFile(writeFile('first.ts', first.text)) as object), ...options, ...certificates };
+  const document = 'configuration' in options && { configuration: 'deploy/configuration.yaml' };
+  const merged = {
+    ...(importConfigFile(writeFile('first.ts', first.text)) as object),
+    ...options,
+    ...certificates,
+    ...document,
+  };
   return writeFile('prod.ts', `export default ${JSON.stringify(merged)};`);
 }
 
