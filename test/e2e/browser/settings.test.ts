@@ -47,7 +47,7 @@ test('forms change only their part of a setting', async () => {
   const overwrite = async (name: string, document: object) =>
     expect((await server.send('PUT', `/api/v1/settings/${name}`, document, { 'if-match': '"0"' })).status).toBe(200);
   await signInToConsole(page, server);
-  expect(await page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link').count()).toBe(6);
+  expect(await page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link').count()).toBe(7);
 
   await page.keyboard.press('Control+k');
   await page.getByRole('combobox').pressSequentially('approval rules');
