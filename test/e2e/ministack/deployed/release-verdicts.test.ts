@@ -1,19 +1,21 @@
 // The emulator runs three functions and counts their errors. Its metrics have one datapoint a minute.
+import { CloudWatch } from '@aws-sdk/client-cloudwatch';
 import { EventBridge } from '@aws-sdk/client-eventbridge';
 import { Lambda, waitUntilFunctionActiveV2 } from '@aws-sdk/client-lambda';
 import { expect, inject, onTestFinished, test } from 'vitest';
 import { createApiClient } from '../../../../src/cli/client/api-client.ts';
+import { tokenPathPrefix } from '../../../../src/contracts/auth/token.ts';
 import { awsKinds } from '../../../../src/contracts/aws/resources.ts';
 import { pollUntil } from '../../../../tools/k8s/poll.ts';
 import { repeat } from '../../../../tools/stack/demo/repeat.ts';
 import { demoFunction } from '../../../../tools/stack/outages/outage.ts';
-import { account } from '../../../../tools/stack/up.ts';
+import { account, region } from '../../../../tools/stack/up.ts';
 import { zipFunction } from '../../../../tools/stack/zip.ts';
 import { createTempDir, spawnCli } from '../../../support/process/run-cli.ts';
 import { readText } from '../../../support/source-files.ts';
-import { buildAlarmStateChange, createDeploymentClient } from './client.ts';
+import { buildAlarmStateChange, createDeploymentClient, tenant } from './client.ts';
 
-const { address, config, createUser, listEmails, updateSettings } = createDeploymentClient(inject('deployed'));
+const { address, config, createUser, invoke, listEmails, updateSettings } = createDeploymentClient(inject('deployed'));
 const lambda = new Lambda(config);
 const waitOptions = { timeoutMs: 480_000, intervalMs: 5000 };
 const names = ['faulty', 'harmless', 'other'].map((name) => `${demoFunction}-${name}`);
@@ -34,6 +36,16 @@ async function createFunction(FunctionName: string): Promise<void> {
     Environment: { Variables: { SHARDS: '5' } },
   });
   await waitUntilFunctionActiveV2({ client: lambda, minDelay: 1, maxDelay: 2, maxWaitTime: 600 }, { FunctionName });
+  // These stand for five healthy minutes, which the test would otherwise have to wait for.
+  const MetricData = [1, 2, 3, 4, 5].flatMap((minutes) =>
+    Object.entries({ Invocations: 80, Errors: 0 }).map(([MetricName, Value]) => ({
+      MetricName,
+      Value,
+      Dimensions: [{ Name: 'FunctionName', Value: FunctionName }],
+      Timestamp: new Date(Date.now() - minutes * 60_000),
+    })),
+  );
+  await new CloudWatch(config).putMetricData({ Namespace: 'AWS/Lambda', MetricData });
 }
 
 test('a faulty release of a function gets an approval request before its alarm, and a harmless one no message', async () => {
@@ -60,19 +72,32 @@ test('a faulty release of a function gets an approval request before its alarm, 
       await lambda.invoke({ FunctionName, Payload: JSON.stringify({ order, isMalformed }) });
     }
   }
-  repeat('send orders', 1, sendOrder, cleanup);
+  repeat('send orders', 0.5, sendOrder, cleanup);
   // The first version of a function is no release, and later ones are compared with it.
   const recording = [faulty, harmless].map(async (name) => {
     const body = { resource: { kind: awsKinds.function, name } };
     const { readAfter } = await api.call('find-latest-release', { body });
-    const isRead = async () => (await api.call('find-latest-release', { body: { ...body, readAfter } })).is === 'read';
+    async function isRead() {
+      await invoke('change-recorder', { tenant, only: `aws:${region}` });
+      return (await api.call('find-latest-release', { body: { ...body, readAfter } })).is === 'read';
+    }
     await pollUntil(`the first read of ${name}`, isRead, waitOptions);
   });
-  await Promise.all([...recording, pollUntil('two minutes of orders', async () => traffic.orders > 130, waitOptions)]);
+  await Promise.all(recording);
 
   async function release(FunctionName: string, Variables: Record<string, string>) {
     await lambda.updateFunctionConfiguration({ FunctionName, Environment: { Variables } });
-    const wait = ['deployments', 'wait', FunctionName, '--lambda', '--server', address, '--timeout', '900'];
+    // CloudFront would add the prefix for a service token.
+    const wait = [
+      'deployments',
+      'wait',
+      FunctionName,
+      '--lambda',
+      '--server',
+      address + tokenPathPrefix,
+      '--timeout',
+      '900',
+    ];
     return spawnCli(wait, { env: { MENDGATE_TOKEN: token }, timeoutMs: 1_000_000 });
   }
   traffic.isOtherFailing = true;
