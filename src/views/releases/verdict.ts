@@ -5,7 +5,7 @@ import type { ChangeVerdict, ReleaseVerdict } from '../../contracts/releases/ver
 import { formatCount } from '../../text/text.ts';
 
 /** The name of each verdict. */
-export const verdictLabels: Record<ReleaseVerdict, string> = {
+const verdictLabels: Record<ReleaseVerdict, string> = {
   pending: 'Pending',
   healthy: 'Healthy',
   worse: 'Worse',

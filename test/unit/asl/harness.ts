@@ -8,8 +8,8 @@ import {
 } from '../../../src/asl/index.ts';
 import { createMemoryExecutionStore } from './memory-execution-store.ts';
 
-export const invoke = 'arn:aws:states:::lambda:invoke';
-export const invokeWithToken = `${invoke}.waitForTaskToken`;
+const invoke = 'arn:aws:states:::lambda:invoke';
+const invokeWithToken = `${invoke}.waitForTaskToken`;
 export const start = Date.UTC(2026, 0, 1);
 export const atSecond = (second: number): string => new Date(start + second * 1000).toISOString();
 
