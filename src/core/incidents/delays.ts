@@ -11,7 +11,7 @@ import { toRequestFields } from '../approvals/views.ts';
 import { prepareLocks } from '../execution/locks.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';
-import { listItems } from '../platform/store/read.ts';
+import { listItems, skipUnreadable } from '../platform/store/read.ts';
 import { anyRequest } from '../platform/store/schemas.ts';
 import { findHold } from '../policy/holds.ts';
 import { loadRemediationContext } from './remediation.ts';
@@ -44,7 +44,10 @@ export const findOpenRequest = ({ proposal }: Remediation, requests: readonly Ap
 export async function loadRemediationView(ports: DelayPorts, remediation: Remediation): Promise<Remediation> {
   if (remediation.status === 'ended') return remediation;
   const { tenant, incident, id } = remediation;
-  const context = await loadRemediationContext(ports.store, { tenant, incident, remediation: id });
+  const context = await loadRemediationContext(ports.store, { tenant, incident, remediation: id }).catch(
+    skipUnreadable,
+  );
+  if (context === undefined) return remediation;
   const stored = await listItems(
     ports.store,
     anyRequest,

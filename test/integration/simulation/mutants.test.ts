@@ -71,8 +71,8 @@ const mutants: Mutant[] = [
   {
     name: 'a step forward counts as time in which the target was stable',
     file: 'src/core/execution/verification/measure.ts',
-    from: 'plannedSeconds + toleratedDelaySeconds',
-    to: '(isOn ? Infinity : $&)',
+    from: 'passedSeconds > plannedSeconds',
+    to: '!isOn && $&',
     seed: 20,
     simulation: { ...successfulFix, crashes: 0, disturbances: ['late check'] },
   },

@@ -64,7 +64,8 @@ function toPermission(template: Template, statements: readonly Statement[]): IsP
 /**
  * Returns what each role may do, by the name of its function or else its logical ID. A role also gets the permissions of
  * each function whose code it may replace, or that it may invoke. Workflow steps are the exception: they receive only
- * IDs, and the forgeries call them anyway, but the others believe their event about who the caller is.
+ * IDs, and the forgeries call them anyway. So is `provisioner`, which applies only the deployed document. The others believe
+ * their event about who the caller is.
  */
 function listRoles(template: Template): Map<string, IsPermitted> {
   const functions = findResources(template, 'AWS::Lambda::Function').map(([id, { Properties }]) => ({
@@ -76,7 +77,7 @@ function listRoles(template: Template): Map<string, IsPermitted> {
     ],
   }));
   const controls = (statements: Statement[], { name, arns }: (typeof functions)[number]) =>
-    ['UpdateFunctionCode', 'UpdateFunctionConfiguration', ...(isStepFunction(name) ? [] : ['InvokeFunction'])].some(
+    ['UpdateFunctionCode', 'UpdateFunctionConfiguration', ...(trustsEvent(name) ? ['InvokeFunction'] : [])].some(
       (action) => arns.some((arn) => isAllowed(statements, `lambda:${action}`, arn)),
     );
   return new Map(
@@ -93,8 +94,8 @@ function listRoles(template: Template): Map<string, IsPermitted> {
   );
 }
 
-const isStepFunction = (name: string): boolean =>
-  stateMachineNames.flatMap(listTaskStates).some(({ id }) => findFunction(id) === name);
+const trustsEvent = (name: string): boolean =>
+  name !== 'provisioner' && !stateMachineNames.flatMap(listTaskStates).some(({ id }) => findFunction(id) === name);
 
 function limitAccess({ store, signer }: Ports, isPermitted: IsPermitted): Access {
   const isDenied = (write: Write) =>

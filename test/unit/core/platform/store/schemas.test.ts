@@ -24,7 +24,7 @@ import { ask, startServerWithLlm, submitAlert } from '../../../../support/server
 import { addRepository } from '../../../../support/server/repositories.ts';
 import { manualRunbook } from '../../../../support/server/runbooks.ts';
 import { startWithStopgap } from '../../../../support/server/temporary-changes.ts';
-import { administer } from '../../../../support/server/tenancy.ts';
+import { administer, shop } from '../../../../support/server/tenancy.ts';
 import { startUserStepServer } from '../../../../support/server/user-steps.ts';
 
 const byType = new Map<string, ItemSchema<unknown>>(
@@ -227,6 +227,7 @@ async function useOptionalFeatures(server: HttpTestServer): Promise<void> {
   await server.deliver(server.alertPayload());
   await server.drain();
   await addRepository(server);
+  await administer(server, 'POST', '/notes', { ...shop, workload: 'search', text: 'Ask Billing first.' });
   await administer(server, 'POST', '/projects', { id: 'FINANCE' });
   await administer(server, 'POST', '/tenants', { id: 'acme', owner: { id: 'ana', email: 'ana@example.com' } });
 }
