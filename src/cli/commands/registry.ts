@@ -147,10 +147,12 @@ export const commandsByTask: Readonly<Record<string, readonly CommandEntry[]>> =
       'Load and search pages, tickets, chats and logs',
       async () => (await import('./knowledge.ts')).knowledgeCommand,
     ),
-    command(
-      'notes',
-      'Say what to know before a service is changed, or freeze it',
-      async () => (await import('./notes.ts')).notesCommand,
+    optional(
+      command(
+        'notes',
+        'Say what to know before a service is changed, or freeze it',
+        async () => (await import('./notes.ts')).notesCommand,
+      ),
     ),
   ],
   Connect: [

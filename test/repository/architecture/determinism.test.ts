@@ -45,6 +45,7 @@ const explicitLookups = [
   'src/contracts/common/time-zone.ts: Intl',
   'src/core/knowledge/formats/pages/pdf/drawing.ts: Intl',
   'src/core/knowledge/ticket-times.ts: Intl',
+  'src/shared/configuration/parse.ts: localeCompare',
   'src/views/common/time-zone.ts: Intl',
 ];
 

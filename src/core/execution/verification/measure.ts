@@ -37,15 +37,20 @@ import { advanceRollout } from './rollout.ts';
 import { getCheckInterval, getWakeInterval, getWatchInterval, getWatchSeconds } from './schedule.ts';
 import { isBad, roundTime, selectBefore, selectSince } from './timeline.ts';
 
-/** Limits a reader to fixes. It needs a plan or alerts, or it lags too much, or it is active and sends requests or commands. */
-const ofFix =
-  (read: (round: FixRound) => Promise<Indicator[]>): Reader =>
-  async (round) =>
-    isFixRound(round) ? read(round) : [];
-const ofPlan =
-  (read: (round: FixRound) => ReturnType<TargetReader>): TargetReader =>
-  async (round) =>
-    isFixRound(round) ? read(round) : undefined;
+/**
+ * Limits a reader to fixes. It needs a plan or alerts, or it lags too much, or it is active and sends requests or commands.
+ * The annotation keeps the readers out of the executor's bundle.
+ *
+ * @__NO_SIDE_EFFECTS__
+ */
+function ofFix(read: (round: FixRound) => Promise<Indicator[]>): Reader {
+  return async (round) => (isFixRound(round) ? read(round) : []);
+}
+
+/** @__NO_SIDE_EFFECTS__ */
+function ofPlan(read: (round: FixRound) => ReturnType<TargetReader>): TargetReader {
+  return async (round) => (isFixRound(round) ? read(round) : undefined);
+}
 
 /** These measure what is changed, and so tell when the change has taken effect. */
 const targetReaders: Record<string, TargetReader> = {

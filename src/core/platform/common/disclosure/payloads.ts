@@ -99,8 +99,10 @@ export function* findItems(text: string): Generator<Span> {
   for (const { 0: whole, index } of text.matchAll(sequence)) {
     const before = text.slice(Math.max(0, index - 60), index);
     const isRow = /\b(?:values|contains) ?$/i.test(before);
-    if (!isRow && !isSensitive && !isAboutSettings(text) && !/^\[["']/.test(whole)) continue;
-    if (!isRow && !/^\{[^,]*$/.test(whole) && beforeNames.test(before) && !isAboutCredential(before)) continue;
+    // Go prints a struct without the names of its fields, so nothing says which of them is a credential.
+    const isDump = isRow || /^\{[^,]*$/.test(whole);
+    if (!isDump && !isSensitive && !isAboutSettings(text) && !/^\[["']/.test(whole)) continue;
+    if (!isDump && beforeNames.test(before) && !isAboutCredential(before)) continue;
     const isLogin = /\w$/.test(before) && isAboutCredential(before.split(/[ .]/).at(-1) ?? '');
     const isRecord = /\b[A-Z]\w+$/.test(before) && /^\((?:[^\s,=]+, ?){2,}[^\s,=]+\)$/.test(whole);
     const first = isRow ? 0 : /command:? '?$/i.test(before) ? 2 : 1;
