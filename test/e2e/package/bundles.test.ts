@@ -62,7 +62,7 @@ describe.each([
 ])('the $name bundle', ({ directory, metafile }) => {
   test('loads every lazy import, with the names that its caller uses', async () => {
     const imports = listLazyImports(directory);
-    expect(imports.flatMap(({ names }) => names)).toEqual(expect.arrayContaining(['applyPatch', 'EC2', 'chromium']));
+    expect(imports.flatMap(({ names }) => names)).toEqual(expect.arrayContaining(['convertPdf', 'EC2', 'chromium']));
     const code = `
       const problems = [];
       for (const { specifier, names } of ${JSON.stringify(imports)}) {
