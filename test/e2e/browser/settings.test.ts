@@ -187,7 +187,10 @@ test('an owner sets up and tests a connection, repository, evidence source, chan
   await click('Test ops');
   await see('Last delivered');
   await click('Edit ops');
-  for (const box of await page.getByRole('dialog').getByRole('checkbox').all()) await box.uncheck();
+  const events = page.getByRole('dialog').getByRole('checkbox');
+  // The dialog reads the channel first, and `all` does not wait.
+  await events.first().waitFor();
+  for (const box of await events.all()) await box.uncheck();
   await submitDialog(page, 'Update ops');
   await see('escalation chains only');
   receiver.reply.status = 404;
