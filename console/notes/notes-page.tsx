@@ -15,7 +15,7 @@ import { queryKeys, useSetting } from '../api/queries.ts';
 import { canApprove, isOwner, useCurrentUser } from '../app/session.ts';
 import { listFreezeFields, toFreeze } from '../approval-rules/freezes.tsx';
 import type { Columns } from '../components/data-table.tsx';
-import { confirm } from '../components/form-dialog.tsx';
+import { confirmRemoval } from '../components/form-dialog.tsx';
 import { ResourceTable } from '../components/resource-table.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText, Paragraph } from '../components/untrusted-text.tsx';
@@ -71,11 +71,15 @@ export function NotesPage(): ReactNode {
           editPolicy('Remove freeze', (latest) => prepareUnfreeze(note, latest)),
         Delete:
           canEdit &&
-          confirm(
-            'Delete note',
-            `Approvers will no longer see the note on ${formatSubject(note)}. Its freezes stay.`,
-            () => api.call('delete-note', { params: { note: note.id } }),
-          ),
+          confirmRemoval('Delete note', async () => {
+            const params = { note: note.id };
+            const { body, etag } = await api.callWithEtag('get-note', { params });
+            return {
+              version: etag,
+              lines: [body.text, `Approvers will no longer see this note on ${formatSubject(note)}. Its freezes stay.`],
+              submit: () => api.call('delete-note', { params, ifMatch: etag }),
+            };
+          }),
       })}
     />
   );

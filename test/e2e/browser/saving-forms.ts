@@ -337,6 +337,15 @@ export function listSavingForms({ target, prometheus, git, incident }: Surroundi
       stored: ['notes', { items: [{ text: 'Mine', informational: true }] }],
     },
     {
+      route: 'delete-note',
+      page: '/notes',
+      open: ['Delete demo/pay'],
+      submit: 'Delete note',
+      input: {},
+      theirs: { ...update('save-note', '/notes', 'demo/pay'), submit: 'Save note', input: { Note: 'Still true' } },
+      stored: ['notes', { items: [] }],
+    },
+    {
       route: 'create-incident',
       page: '/incidents',
       open: ['Create incident'],
