@@ -15,7 +15,7 @@ const labels: Readonly<Record<string, string>> = {
   cp949: 'euc-kr',
 };
 const western = 'windows-1252';
-const otherLatinPages = /^windows-125[047]$/;
+const otherLatinPages = ['windows-1250', 'windows-1254', 'windows-1257'];
 const otherScriptPages = /^(windows-(874|125[1356])|koi8-r)$/;
 const multiBytePages = /^(shift_jis|euc-jp|euc-kr|gb18030|big5)$/;
 /** The detector gives at least this score for a byte order mark, for UTF-16 and for a declared charset. */
@@ -30,14 +30,20 @@ const minLetters = 3;
 const misreadLetter = /[\p{Cc}ƒ†‡ˆŸ]|Ž[a-z]|—n\b|\p{Ll}(?:(?![A-Z])\p{Lu}|[‚„”™¡-¬¯-³¸-¿]+\p{Ll})/gu;
 const sampleLength = 65_536;
 
+interface DecodeOptions {
+  /** The encoding, if the caller knows it or shows its guess to the user. By default, no code page is guessed. */
+  encoding?: string | undefined;
+  /** Turns an invalid byte into U+FFFD. */
+  allowsDamage?: boolean | undefined;
+}
+
 /**
  * Turns the bytes of a file into text, without its byte order mark.
  *
- * @param encoding - The encoding, if the caller knows it. Only then does an invalid byte become U+FFFD.
  * @throws EncodingError if the bytes are not text, or if their encoding is unknown or uncertain.
  */
-export function decodeText(bytes: Uint8Array, encoding?: string): string {
-  const text = tryDecode(bytes, encoding ?? detectEncoding(bytes), encoding === undefined);
+export function decodeText(bytes: Uint8Array, { encoding, allowsDamage }: DecodeOptions = {}): string {
+  const text = tryDecode(bytes, encoding ?? findCertainEncoding(bytes), !allowsDamage);
   if (text !== undefined) return text;
   throw new EncodingError(
     'the file is binary, or its text encoding is uncertain. Save it as UTF-8 text ("CSV UTF-8" in Excel)',
@@ -48,7 +54,15 @@ export function decodeText(bytes: Uint8Array, encoding?: string): string {
 export const decodeLeniently = (bytes: Uint8Array): string =>
   tryDecode(bytes, detectEncoding(bytes), false) ?? new TextDecoder().decode(bytes);
 
-/** Returns the label of the encoding of a text, or undefined if it is uncertain or the bytes are not text. */
+/** Like `detectEncoding`, but accepts a code page only if all Latin ones agree on the text, as they do on é and ü. */
+export function findCertainEncoding(bytes: Uint8Array): string | undefined {
+  const encoding = detectEncoding(bytes);
+  if (encoding === undefined || encoding.startsWith('utf-')) return encoding;
+  const readings = new Set([encoding, western, ...otherLatinPages].map((label) => tryDecode(bytes, label, true)));
+  return readings.size === 1 ? encoding : undefined;
+}
+
+/** Returns the label of the likely encoding of a text, or undefined if none stands out or the bytes are not text. */
 export function detectEncoding(bytes: Uint8Array): string | undefined {
   const text = new TextDecoder().decode(bytes);
   // An escape character before a bracket starts a color in a log.
@@ -90,17 +104,17 @@ function detectLatinEncoding(sample: string, letters: number): string | undefine
   const [first] = ranked;
   if (first && multiBytePages.test(first.label) && first.score >= minScores.multiByteInLatinWords) return first.label;
   const westernScore = ranked.find(({ label }) => label === western)?.score ?? 0;
-  const westernText = decodeText(bytes, western);
+  const westernText = new TextDecoder(western).decode(bytes);
   const countChanges = (label: string) =>
-    [...decodeText(bytes, label)].filter((letter, index) => letter !== westernText[index]).length;
+    [...new TextDecoder(label).decode(bytes)].filter((letter, index) => letter !== westernText[index]).length;
   const minScore = Math.max(westernScore * minLeads.toDoubt, minScores.otherLatin);
   const rival = ranked.find(
-    ({ label, score }) => otherLatinPages.test(label) && score >= minScore && countChanges(label) > 0,
+    ({ label, score }) => otherLatinPages.includes(label) && score >= minScore && countChanges(label) > 0,
   );
   if (rival && (countChanges(rival.label) < minLetters || rival.score < westernScore * minLeads.toRead))
     return undefined;
   const label = rival?.label ?? western;
-  const text = decodeText(bytes, label);
+  const text = new TextDecoder(label).decode(bytes);
   // Turkish and Baltic letters become Icelandic ones, but real Icelandic also has acute accents.
   if (/[ðþ]/i.test(text) && !/[áéíóú]/i.test(text)) return undefined;
   return count(text, misreadLetter) * 10 < letters ? label : undefined;

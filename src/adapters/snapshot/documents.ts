@@ -1,5 +1,5 @@
 import { parseYamlDocuments } from '../../shared/common/parse-yaml.ts';
-import { decodeLeniently, decodeText, detectEncoding } from '../../text/decode.ts';
+import { decodeLeniently, decodeText, findCertainEncoding } from '../../text/decode.ts';
 
 /** Parsing 1 to 2 MB of YAML takes about a second and 100 MB of memory. */
 const maxYamlChars = 16 * 1024 * 1024;
@@ -8,8 +8,8 @@ const yamlCharsPerScale = 100_000;
 
 /** Parses a JSON or YAML file, detecting the format from its content. Errors are passed to `report`, not thrown. */
 export function parseDocuments(name: string, bytes: Uint8Array, report: (problem: string) => void): unknown[] {
-  const encoding = detectEncoding(bytes);
-  const text = removeTerminalText(decodeText(bytes, encoding ?? 'utf-8'));
+  const encoding = findCertainEncoding(bytes);
+  const text = removeTerminalText(decodeText(bytes, { encoding: encoding ?? 'utf-8', allowsDamage: true }));
   if (text.includes('\0')) report('binary');
   else if (encoding === undefined) report('unknown text encoding: save it as UTF-8');
   else if (!/\S/.test(text)) report('empty');

@@ -77,7 +77,7 @@ export async function* decodeStream(head: Buffer, bytes: Bytes, options: DecodeO
   function decode(block: Buffer): string {
     const detected = detectEncoding(block);
     if (detected !== undefined && !detected.startsWith('utf-')) options.onCodePage?.(detected);
-    return decodeText(block, options.allowsDamage ? detected : undefined);
+    return decodeText(block, { encoding: detected, allowsDamage: options.allowsDamage });
   }
   let pieces: Uint8Array[] = [];
   let size = 0;
