@@ -21,8 +21,12 @@ export const isPdf = (head: Buffer): boolean => /^(\xef\xbb\xbf)?\s*%PDF-/.test(
 
 /** Whether a file starts with the headers of a MIME message, and one of them matches. */
 function hasMimeHeader(head: Buffer, header: RegExp): boolean {
-  const [headers = ''] = readStart(head).split(/\r?\n\r?\n/, 1);
-  return /^(\xef\xbb\xbf)?[\w-]+:/.test(headers) && header.test(headers);
+  // Headers are ASCII, so removing the zero bytes decodes UTF-16.
+  const start = readStart(head)
+    .replaceAll('\0', '')
+    .replace(/^(\xef\xbb\xbf|\xff\xfe|\xfe\xff)?\s*/, '');
+  const [headers = ''] = start.split(/\r?\n\r?\n/, 1);
+  return /^[\w-]+:/.test(headers) && header.test(headers);
 }
 
 /** Whether a file is a page with its images in a MIME message. */

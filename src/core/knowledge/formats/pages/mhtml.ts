@@ -1,5 +1,6 @@
 import escapeHtml from 'escape-html';
 import PostalMime from 'postal-mime';
+import { decodeText } from '../../../../text/decode.ts';
 import { invalidFile } from '../document.ts';
 import type { HtmlPage } from './html.ts';
 
@@ -9,10 +10,15 @@ import type { HtmlPage } from './html.ts';
  * @throws MendgateError `InvalidInput` if the text does not fit its charset.
  */
 export async function convertMhtml(bytes: Buffer): Promise<HtmlPage> {
-  const message = bytes.toString('latin1');
+  // Each part has its own charset, unless an editor has saved the whole message as UTF-16.
+  const content = bytes.subarray(0, 4).includes(0) ? Buffer.from(decodeText(bytes)) : bytes;
+  const message = content.toString('latin1').replace(/^(\xef\xbb\xbf)?\s*/, '');
   // A browser declares the charset only in the HTML, where the library does not look for it.
   const charset = /<meta[^<>]*charset=(?:3D)?"?([\w-]+)/i.exec(message.replace(/=\r?\n/g, ''))?.[1] ?? 'utf-8';
-  const declared = message.replace(/^Content-Type: text\/html$/gim, `$&; charset=${charset}`);
+  const declared = message
+    .replace(/^Content-Type: text\/html$/gim, `$&; charset=${charset}`)
+    // This is Word's name for UTF-16, which the library does not know.
+    .replace(/^(Content-Type: text\/html;\s*charset=)"?unicode"?$/gim, '$1utf-16le');
   const {
     text = '',
     html = `<pre>${escapeHtml(text)}</pre>`,

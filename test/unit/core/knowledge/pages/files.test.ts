@@ -69,6 +69,14 @@ test.each([
     '```sql\na <b> &amp;\n c\n```',
   ],
   ['accents in MHTML', 'a.doc', buildMhtml('<p>Größe = 再起動</p>'), 'Größe = 再起動'],
+  ['MHTML after a byte order mark and an empty line', 'a.doc', `\ufeff\r\n${buildMhtml('<p>Größe')}`, 'Größe'],
+  ['MHTML that was saved as UTF-16', 'a.doc', Buffer.from(`\ufeff${buildMhtml('<p>Größe')}`, 'utf16le'), 'Größe'],
+  [
+    'MHTML that Word saved as "Unicode"',
+    'a.mht',
+    buildMhtml(Buffer.from('\ufeff<p>Größe', 'utf16le'), 'text/html; charset="unicode"'),
+    'Größe',
+  ],
   [
     'the charset of HTML in MHTML',
     'a.mht',
