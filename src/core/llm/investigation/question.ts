@@ -2,7 +2,6 @@ import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { InvestigationResult, Observation, Statement } from '../../../contracts/llm/investigation.ts';
 import type { QuestionRecord } from '../../../contracts/llm/question.ts';
 import type { CitedText } from '../../../contracts/llm/reasoning.ts';
-import { joinSentences } from '../../../text/text.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import { type LlmPorts, loadContext } from '../client.ts';
 import { listNamedObjects, openLazily, readTargets } from '../fixes/read-targets.ts';
@@ -42,8 +41,6 @@ export interface QuestionResult extends Pick<QuestionRecord, 'answer' | 'failure
 /** Someone is waiting, and the worker has five minutes. */
 const timeLimitSeconds = 180;
 const maxEarlierAnswers = 3;
-const withoutIncident =
-  'There is no incident, so you cannot add a plan. If the user asks for a fix, say that they can open an incident.';
 const noAnswer = 'The evidence and the documents that were read do not answer this question.';
 
 /**
@@ -57,7 +54,8 @@ export async function answerQuestion(
 ): Promise<QuestionResult> {
   const { tenant, incident, conversation, question, earlier, live, payer } = task;
   const reads = live && !payer ? { subject: live.subject, open: openLazily(() => live) } : undefined;
-  const context = await loadContext(ports, { tenant, incident, task: 'question' });
+  const variables = { mayPlan: reads !== undefined, hasIncident: payer === undefined };
+  const context = await loadContext(ports, { tenant, incident, task: 'question', variables });
   const access = live && hashAccess(live);
   const parent =
     access === undefined
@@ -80,7 +78,7 @@ export async function answerQuestion(
       id: conversation,
       access,
       input: {
-        request: joinSentences(context.ok && context.value.system, payer && withoutIncident),
+        request: context.ok ? context.value.system : '',
         earlier: hasSeenEarlier ? [] : earlier.slice(-maxEarlierAnswers).map(({ id: _id, ...texts }) => texts),
         question,
       },

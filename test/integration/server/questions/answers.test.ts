@@ -111,6 +111,7 @@ describe('with a model', () => {
     expect(JSON.stringify(requests)).not.toContain('hunter2');
     expect(requests[0]?.messages[0]?.text).toContain('It warms its cache at noon.');
     expect(JSON.stringify(requests[0]?.body).length).toBeLessThan(12_000);
+    expect(JSON.stringify(requests[0]?.body).match(/(cannot )?add a `?plan/gi)).toEqual(['cannot add a plan']);
 
     await ask(server, 'Since when?', thread);
     const { messages, observations } = readAgentInput(requests.at(-1) ?? expect.unreachable()) ?? expect.unreachable();
