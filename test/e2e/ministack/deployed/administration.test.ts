@@ -1,7 +1,10 @@
 // @module-tag smoke
 // Calls routes that no other deployed test does, so that their wiring runs and check-permissions.ts sees their requests.
-import { beforeAll, expect, inject, test } from 'vitest';
+import { beforeAll, expect, inject, onTestFinished, test } from 'vitest';
 import { type Route, routes } from '../../../../src/contracts/api/routes/registry.ts';
+import { LlmSettings } from '../../../../src/contracts/config/llm.ts';
+import { PrivateThreadDetails } from '../../../../src/contracts/llm/private-thread.ts';
+import { pollUntil } from '../../../../tools/k8s/poll.ts';
 import { manualRunbook } from '../../../support/server/runbooks.ts';
 import { createDeploymentClient } from './client.ts';
 
@@ -52,10 +55,32 @@ test('an owner manages users, projects, silences, runbooks, connections and webh
   await call('GET', 'setup');
 });
 
-test('an owner writes a note, and restores a setting', async () => {
-  const { id } = await call('POST', 'notes', { cluster: 'prod', namespace: 'noted', workload: 'search', text: 'Ask.' });
-  expect(await call('GET', 'notes')).toMatchObject({ items: [{ id }] });
-  await call('DELETE', `notes/${id}`);
+test('without a model, the answer to a question has the note on what it names', async () => {
+  const { tasks } = LlmSettings.parse((await call('GET', 'settings/llm')).document);
+  await deployment.updateSettings(
+    'llm',
+    { tasks: { ...tasks, question: { ...tasks.question, enabled: false } } },
+    token,
+  );
+  onTestFinished(async () => void (await deployment.updateSettings('llm', { tasks }, token)));
+  const { id } = await call('POST', 'notes', { cluster: 'prod', namespace: 'default', text: 'Ask first.' });
+  onTestFinished(async () => void (await call('DELETE', `notes/${id}`)));
+  expect(await call('GET', `notes/${id}`)).toMatchObject({ text: 'Ask first.' });
+
+  const { thread } = await call('POST', 'questions', { text: 'What changed in default?' });
+  const findAnswer = async () =>
+    PrivateThreadDetails.parse(await call('GET', `questions/${thread}`)).questions.find(
+      ({ status }) => status !== 'pending',
+    );
+  const question = await pollUntil('the answer', findAnswer, { timeoutMs: 180_000, intervalMs: 500 });
+  expect(question, JSON.stringify(question)).toMatchObject({
+    status: 'answered',
+    overview: { subjects: [{ kind: 'Namespace', name: 'default' }], notes: [{ id }] },
+    notes: [expect.stringContaining('disabled')],
+  });
+});
+
+test('an owner restores a setting', async () => {
   const { version } = await call('GET', 'settings/drafting');
   const restore = { token, body: { restore: version }, headers: { 'if-match': `"${version}"` } };
   expect(await deployment.request('POST', '/api/v1/settings/drafting/versions', restore)).toMatchObject({
