@@ -1,6 +1,7 @@
 import { LRUCache } from 'lru-cache';
 import { simulationFlag, toSimulationFlag } from '../../contracts/deployment/simulation.ts';
 import type { Policy } from '../../contracts/remediation/policy.ts';
+import type { Location } from '../../contracts/tenancy/project.ts';
 import { compilePredicate, estimateCompiledBytes, type Predicate } from '../platform/common/cel.ts';
 import type { PolicyFacts } from './facts.ts';
 import { listByTarget, listOwnActions } from './readings.ts';
@@ -135,6 +136,15 @@ export function appliesTo({ when }: { when?: string | undefined }, facts: Policy
     const mayHoldFor: ActionTest = (action) => testWithoutChosenFacts(when, reading, action) ?? true;
     return matchesActions(when, reading, facts.otherActions ?? [], mayHoldFor);
   });
+}
+
+/** Whether a condition can hold for some plan in a cluster or namespace. It can if it fails, or depends on other facts. */
+export function mayHoldIn(source: string, target: Location): boolean {
+  try {
+    return compileCondition(source).test({ incident: {}, plan: {}, target });
+  } catch {
+    return true;
+  }
 }
 
 /** Lists what a condition compares. A saved one that no longer compiles has nothing, so that it can be read and repaired. */

@@ -12,12 +12,12 @@ import { assertKnownNames } from '../approvals/policy-review/unknown-names.ts';
 import { assertReachableQuorum, reviewSetting } from '../approvals/policy-review/validate.ts';
 import { assertValidExpressions } from '../configuration/setting-checks.ts';
 import { replayPolicy, simulatePolicy } from '../incidents/proposals/preview.ts';
-import { omitForeignFreezes } from '../notes/freezes.ts';
 import { assertChainChannels } from '../notifications/channels/channels.ts';
 import { commit } from '../platform/store/commit.ts';
 import { compareVersion, listVersions, requireVersion } from '../platform/store/setting-history.ts';
 import { buildSettingVersion, loadStoredSetting } from '../platform/store/settings.ts';
 import { assertVersion } from '../platform/store/versions.ts';
+import { limitRules } from '../policy/visible-rules.ts';
 import { defineHandlers, ok, parseBody, type RoutePorts, type UserRequest } from './handler.ts';
 
 const Document = z.record(z.string(), Json);
@@ -36,22 +36,8 @@ function getSettingName(request: UserRequest<'name'>): SettingName {
 /** Handlers for reading, replacing and restoring settings, and for trying out a policy. */
 export const settingHandlers = defineHandlers('settings', {
   'get-setting': async (ports, request) => {
-    const { tenant } = request.user;
-    const name = getSettingName(request);
-    const stored = await loadStoredSetting(ports.store, tenant, name);
-    if (stored?.problem) {
-      const { problem, version, sha256, document } = stored;
-      return ok({ name, version, sha256, document, problem: problem.message }, { etag: `"${version}"` });
-    }
-    const { value, stamp } = await ports.settings.read(tenant, name);
-    const { version, sha256 } = stamp;
-    const document =
-      name === 'policy'
-        ? await omitForeignFreezes(ports.store, request.user, settingSchemas.policy.parse(value))
-        : value;
-    // Parsing narrows the name and document to a matching pair for the compiler.
-    const setting = Setting.parse({ name, version, sha256, document });
-    return ok(setting, { etag: `"${version}"` });
+    const setting = await loadSetting(ports, request.user.tenant, getSettingName(request));
+    return ok(await limitRules(ports.store, request.user, setting), { etag: `"${setting.version}"` });
   },
   'simulate-policy': async (ports, { user, body }) => ok(await simulatePolicy(ports, user.tenant, body)),
   'replay-policy': async (ports, { user, body }) => ok(await replayPolicy(ports, user.tenant, body)),
@@ -83,6 +69,17 @@ export const settingHandlers = defineHandlers('settings', {
     return saveSetting(ports, request, { name, document, restoredFrom: version });
   },
 });
+
+async function loadSetting(ports: RoutePorts<'settings'>, tenant: string, name: SettingName): Promise<Setting> {
+  const stored = await loadStoredSetting(ports.store, tenant, name);
+  if (stored?.problem) {
+    const { problem, version, sha256, document } = stored;
+    return { name, version, sha256, document, problem: problem.message };
+  }
+  const { value, stamp } = await ports.settings.read(tenant, name);
+  // Parsing narrows the name and document to a matching pair for the compiler.
+  return Setting.parse({ name, version: stamp.version, sha256: stamp.sha256, document: value });
+}
 
 type Draft = { name: SettingName; document: z.infer<typeof Document>; restoredFrom?: number };
 

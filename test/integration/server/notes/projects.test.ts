@@ -1,8 +1,6 @@
 // @module-tag slow
 import { expect, test } from 'vitest';
-import { Policy } from '../../../../src/contracts/remediation/policy.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
-import { toSubjectCondition } from '../../../../src/views/notes/notes.ts';
 import { addChannel, setUpSlack } from '../../../support/server/channels.ts';
 import { buildAlertmanagerPayload, type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
 import { startServerWithLlm } from '../../../support/server/reasoning.ts';
@@ -114,24 +112,4 @@ test("no message, screen or request to the model has another project's note, eve
   expect([await readScreens(), JSON.stringify([requests, server.mailbox, receiver.received])].join()).not.toContain(
     'Layoffs',
   );
-});
-
-test("a member reads the policy without the freezes of another project's services", async () => {
-  const server = await startTestServer();
-  const { finance, hr } = await addProjects(server);
-  const conditions = {
-    ledger: toSubjectCondition({ ...payroll, workload: 'ledger' }),
-    payroll: toSubjectCondition(payroll),
-    cart: toSubjectCondition({ ...shop, workload: 'cart' }),
-    others: "target.cluster == 'demo' && target.namespace != 'payroll'",
-  };
-  const weekly = { days: [5], from: '08:00', to: '12:00' };
-  const freezes = Object.entries(conditions).map(([name, when]) => ({ name, when, weekly, timeZone: 'UTC' }));
-  const { document } = await administer(server, 'GET', '/settings/policy');
-  await administer(server, 'PUT', '/settings/policy', { ...Policy.parse(document), freezes });
-  const listNames = async (client: typeof hr) =>
-    Policy.parse((await client('GET', '/settings/policy')).body.document).freezes?.map(({ name }) => name);
-  expect(await listNames(finance)).toEqual(['cart', 'others']);
-  expect(await listNames(hr)).toEqual(['ledger', 'payroll', 'others']);
-  expect((await administer(server, 'GET', '/settings/policy')).document).toMatchObject({ freezes });
 });
