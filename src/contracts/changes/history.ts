@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
-import { Instant, secondsBetween } from '../common/time.ts';
+import { addSeconds, Instant, secondsBetween } from '../common/time.ts';
 import { formatObjectRef, KubeObject, type ObjectRef, OtherKind } from '../kubernetes/core.ts';
 import { Change, DeployedCode } from './change.ts';
 import { DetectionSettings } from './detection.ts';
@@ -80,6 +80,10 @@ export const Recording = z.strictObject({
   leaseUntil: Instant.optional(),
 });
 export type Recording = z.infer<typeof Recording>;
+
+/** Whether more time has passed since a read than a slow or missed one explains. */
+export const isOverdue = ({ intervalSeconds }: Recording, readAt: Instant, now: Instant): boolean =>
+  now > addSeconds(readAt, 3 * Math.max(60, intervalSeconds));
 
 /** `updating` means that enough replicas are ready, but a rollout has not finished. */
 export const WorkloadHealth = z.enum(['healthy', 'updating', 'unhealthy']);

@@ -103,7 +103,7 @@ async function findTypes(
 }
 
 const refuseTarget = (name: string): StepCheck => ({
-  forward: { ok: false, message: `${name} belongs to another project; ask that team to make the change` },
+  forward: { ok: false, message: `${name} is outside the project; ask its team to make the change` },
 });
 
 async function dryRunStep(step: PlanStep, context: DryRunContext): Promise<StepCheck> {

@@ -4,13 +4,12 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { Pod } from '../../contracts/kubernetes/core.ts';
-import { findOwningProject } from '../../contracts/tenancy/project.ts';
+import { findOwningProject, type Location } from '../../contracts/tenancy/project.ts';
 import { formatResource } from '../../views/common/resource.ts';
 import { loadClusterState } from '../diagnosis/collect/load.ts';
 import { isReady } from '../evidence/cluster/pods/pod-state.ts';
 import { createClusterState } from '../evidence/state/cluster-state.ts';
-import { listConnectedClusters } from '../platform/access/tenancy/clusters.ts';
-import { listProjects, selectProject } from '../platform/access/tenancy/projects.ts';
+import { listOwnClusters, listProjects, selectProject } from '../platform/access/tenancy/projects.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';
 import { loadItems } from '../platform/store/read.ts';
@@ -22,7 +21,7 @@ import { requireIncident } from './transitions.ts';
 type SummaryPorts = Pick<Ports, 'store' | 'objects'>;
 
 /**
- * Returns the only cluster in which the project owns the namespace, or else the tenant's only cluster.
+ * Returns the only cluster that the project owns, as a whole or with the namespace, or else the caller's only cluster.
  *
  * @throws MendgateError `InvalidInput` if there is not exactly one.
  */
@@ -33,8 +32,9 @@ export async function inferCluster(
 ): Promise<string> {
   const project = await selectProject(ports.store, caller, requested);
   const projects = await listProjects(ports.store, caller.tenant);
-  const all = (await listConnectedClusters(ports, caller.tenant)).map(({ id }) => id);
-  const owned = all.filter((cluster) => findOwningProject(projects, { cluster, namespace }) === project);
+  const all = (await listOwnClusters(ports, caller)).map(({ id }) => id);
+  const isOwned = (location: Location) => findOwningProject(projects, location) === project;
+  const owned = all.filter((cluster) => isOwned({ cluster }) || isOwned({ cluster, namespace }));
   const [only, ...others] = project !== undefined && owned.length > 0 ? owned : all;
   if (only !== undefined && others.length === 0) return only;
   throw new MendgateError('InvalidInput', 'cluster: required', 'Name one from `mendgate clusters list`.');

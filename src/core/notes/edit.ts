@@ -5,7 +5,6 @@ import { maxNoteCount, maxNoteLength, type Note, NoteInput, toNoteResource } fro
 import { getCallerScope } from '../../contracts/tenancy/project.ts';
 import { sanitizeText } from '../../text/text.ts';
 import { formatSubject } from '../../views/notes/notes.ts';
-import { assertTenantCluster } from '../platform/access/tenancy/clusters.ts';
 import { assertTenantWide, authorizeTarget } from '../platform/access/tenancy/projects.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Ports } from '../platform/ports/ports.ts';
@@ -41,7 +40,8 @@ export async function saveNote(
 ): Promise<Note> {
   const { store, clock } = ports;
   const { tenant } = user;
-  await authorizeSubject(ports, user, input);
+  if (input.cluster === undefined) assertTenantWide(user, 'a note on an AWS resource or a probed service');
+  await authorizeTarget(ports, user, input);
   const content = { ...input, text: cleanText(input.text) };
   let saved: Note | undefined;
   await commit(store, { tenant, incident: tenantLogId }, async () => {
@@ -82,13 +82,6 @@ export async function deleteNote(
     };
   });
   return note;
-}
-
-/** The project is checked first, so that a member cannot tell which clusters exist. */
-async function authorizeSubject(ports: NotePorts, user: User, { cluster, namespace }: NoteInput): Promise<void> {
-  if (cluster === undefined) return assertTenantWide(user, 'a note on an AWS resource or a probed service');
-  await authorizeTarget(ports.store, user, { cluster, namespace });
-  await assertTenantCluster(ports, user.tenant, cluster);
 }
 
 /** Masking can lengthen a text, and the removal of control characters can empty it. */

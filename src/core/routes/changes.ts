@@ -7,7 +7,6 @@ import { listRegionChanges } from '../evidence/history/aws/evidence.ts';
 import { recordDeployment } from '../evidence/history/deployments.ts';
 import { listChanges } from '../evidence/history/list-changes.ts';
 import { listRepositories } from '../planning/gitops/repositories.ts';
-import { limitChanges } from '../platform/access/tenancy/project-changes.ts';
 import { defineHandlers, ok } from './handler.ts';
 
 const defaultPeriodSeconds = 86_400;
@@ -23,12 +22,9 @@ export const changeHandlers = defineHandlers('changes', {
       cluster,
       from,
       to,
+      isOwned,
     });
-    const items = limitChanges(changes, isOwned);
-    const visibleGaps = gaps.filter(({ namespace }) => namespace === undefined || isOwned(namespace));
-    if (items.length < changes.length || visibleGaps.length < gaps.length)
-      visibleGaps.push({ from, to, reason: 'namespaces outside of your projects are not shown' });
-    return ok({ cluster, from, to, items, gaps: visibleGaps });
+    return ok({ cluster, from, to, items: changes, gaps });
   },
   'report-deployment': async (ports, { user, body }) => {
     const { cluster, project } = await authorizeCluster(ports, user, body);

@@ -18,7 +18,6 @@ import { previewRequests } from '../execution/request-queries/preview.ts';
 import { checkCoverage } from '../incidents/coverage.ts';
 import { suggestFixes } from '../planning/suggestions.ts';
 import { openWithSources } from '../platform/access/evidence-sources/attach.ts';
-import { assertTenantCluster } from '../platform/access/tenancy/clusters.ts';
 import { authorizeTarget, isVisibleToProject } from '../platform/access/tenancy/projects.ts';
 import { limitEvidence } from '../platform/access/tenancy/scoped-ports.ts';
 import { redactText } from '../platform/common/redaction.ts';
@@ -40,8 +39,7 @@ export const diagnosisHandlers = defineHandlers('diagnoses', {
       alert && parseSuppliedAlerts({ ...alert, bytes: new TextEncoder().encode(JSON.stringify(alert.payload)) });
     const input = narrowToAlerts(requested, alerts);
     const { cluster: source, namespace, object } = input;
-    await assertTenantCluster({ store, inventory }, tenant, source);
-    const project = await authorizeTarget(store, user, { cluster: source, namespace });
+    const project = await authorizeTarget({ store, inventory, clock }, user, { cluster: source, namespace });
     const namespaceScope = namespace === undefined ? {} : { namespace };
     const scope = { ...namespaceScope, ...(object !== undefined && { object: { ...object, ...namespaceScope } }) };
     const id = ids.next();
@@ -105,8 +103,7 @@ export const diagnosisHandlers = defineHandlers('diagnoses', {
   'get-pod': async ({ clock, ids, store, clusters, inventory }, { user, params }) => {
     const [source, namespace] = [params.cluster, params.namespace];
     const name = params.pod;
-    await assertTenantCluster({ store, inventory }, user.tenant, source);
-    await authorizeTarget(store, user, { cluster: source, namespace });
+    await authorizeTarget({ store, inventory, clock }, user, { cluster: source, namespace });
     const cluster = await clusters.open(source, 'reader', { session: ids.next() });
     const pod = await cluster.get({ kind: 'Pod', namespace, name });
     if (pod === undefined)

@@ -22,8 +22,7 @@ import {
 } from '../incidents/transitions.ts';
 import { resolveParameters } from '../planning/runbooks/parameters.ts';
 import { loadActiveVersion, requireRunbook } from '../planning/runbooks/store.ts';
-import { assertTenantCluster } from '../platform/access/tenancy/clusters.ts';
-import { authorizeTarget, selectProject } from '../platform/access/tenancy/projects.ts';
+import { authorizeTarget, selectProject, type TargetPorts } from '../platform/access/tenancy/projects.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { commit } from '../platform/store/commit.ts';
 import { incidentPartition, indexes, keys, prefixes } from '../platform/store/keys.ts';
@@ -36,11 +35,11 @@ import { resolveIncidentId } from './resolve-ids.ts';
 export const executionHandlers = defineHandlers('executions', {
   'start-execution': async ({ store, clock, ids, inventory }, { user, body }) => {
     const { tenant, id: by } = user;
-    if (body.cluster !== undefined) await assertTenantCluster({ store, inventory }, tenant, body.cluster);
     const { name, title } = await checkRequest(store, getCallerScope(user), body);
     const { cluster, params, version } = body;
     const incident = body.incident === undefined ? ids.next() : await resolveIncidentId(store, user, body.incident);
-    const project = body.incident === undefined ? await resolveProject(store, user, body) : undefined;
+    const project =
+      body.incident === undefined ? await resolveProject({ store, clock, inventory }, user, body) : undefined;
     const at = clock.now();
     const origin: Origin = { at, actor: { kind: 'user', id: by } };
     const reason = `${by} requested ${body.dryRun ? 'a dry run of ' : ''}runbook ${name}`;
@@ -133,8 +132,10 @@ const manualIncident = {
   remediations: [],
 } satisfies Partial<Incident>;
 
-const resolveProject = (store: Store, caller: User, { cluster, project }: StartExecutionRequest) =>
-  cluster === undefined ? selectProject(store, caller, project) : authorizeTarget(store, caller, { cluster, project });
+const resolveProject = (ports: TargetPorts, caller: User, { cluster, project }: StartExecutionRequest) =>
+  cluster === undefined
+    ? selectProject(ports.store, caller, project)
+    : authorizeTarget(ports, caller, { cluster, project });
 
 /** Rejects mistakes before an incident is opened for them. */
 async function checkRequest(

@@ -13,7 +13,6 @@ import { ingestAlerts } from '../incidents/ingest.ts';
 import { loadLoopStatus } from '../incidents/loop-status.ts';
 import { inferCluster, summarizeInvestigation } from '../incidents/namespace-investigation.ts';
 import { requireIncident } from '../incidents/transitions.ts';
-import { assertTenantCluster } from '../platform/access/tenancy/clusters.ts';
 import { authorizeTarget, selectProject } from '../platform/access/tenancy/projects.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { commit } from '../platform/store/commit.ts';
@@ -98,7 +97,6 @@ async function submitAlert(
 ) {
   const { tenant, id: user } = request.user;
   const { title, description, triageOnly, project: _, ...context } = fields;
-  if (context.cluster !== undefined) await assertTenantCluster(ports, tenant, context.cluster);
   const id = ports.ids.next();
   const now = ports.clock.now();
   const submitted = redactAlert({
@@ -114,7 +112,7 @@ async function submitAlert(
   const [alert = submitted] = context.cluster ? [] : await resolveClusters(ports, { tenant, webhook }, [submitted]);
   const caller = request.user;
   const project = alert.cluster
-    ? await authorizeTarget(ports.store, caller, { ...fields, cluster: alert.cluster })
+    ? await authorizeTarget(ports, caller, { ...fields, cluster: alert.cluster })
     : await selectProject(ports.store, caller, fields.project);
   const [ingested] = await ingestAlerts(ports, {
     delivery: { id, tenant, webhook, receivedAt: now, contentType: 'application/json' },

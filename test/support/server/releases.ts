@@ -23,7 +23,7 @@ export const history = { tenant, cluster: 'demo' };
 export const toWorkload = (name: string) => ({ kind: 'Deployment', namespace: 'shop', name }) as const;
 const toImage = (name: string, version: string) => `registry.example/shop/${name}:${version}`;
 
-export interface ReleaseServerOptions extends Pick<TestServerOptions, 'config'> {
+export interface ReleaseServerOptions extends Pick<TestServerOptions, 'config' | 'wrapPorts'> {
   /** `web` calls `cart`, which calls `db` and reads the ConfigMap `cart-config`. `search` is unrelated. */
   moreWorkloads?: readonly string[];
   /** The requests per second of each workload (default 4), or null if nothing counts them. */
@@ -102,7 +102,7 @@ export async function startReleaseServer({
     logs: track(cluster.logs, () => 'logs'),
   });
   const wrapPorts = (ports: Ports): Ports => ({
-    ...ports,
+    ...(options.wrapPorts?.(ports) ?? ports),
     clusters: withRedactionKey({ open: async (...args) => wrap(await ports.clusters.open(...args)) }, ports.secrets),
     evidence: { ...ports.evidence, open: async () => (rate === null ? [] : [source]) },
   });

@@ -2,7 +2,6 @@ import type { Recording } from '../../../contracts/changes/history.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { addSeconds, type Instant } from '../../../contracts/common/time.ts';
 import { summarizeGaps } from '../../../views/changes/history.ts';
-import { limitChanges } from '../../platform/access/tenancy/project-changes.ts';
 import type { Cluster } from '../../platform/ports/cluster.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Store } from '../../platform/ports/storage.ts';
@@ -82,19 +81,13 @@ export function attachHistory(
   { at, refresh }: { at: Instant; refresh?: Refresh | undefined },
 ): Cluster {
   const readHistory: Cluster['readHistory'] = async (namespace) => {
-    const canRead = (name: string | undefined) => client.canRead?.(name) ?? true;
-    const isVisible = (name: string | undefined) => !name || canRead(name);
-    if (!isVisible(namespace)) return { items: [], incomplete: 'The namespace belongs to another project.' };
+    const isOwned = (name: string | undefined) => client.canRead?.(name) ?? true;
+    if (namespace && !isOwned(namespace)) return { items: [], incomplete: 'The namespace is outside the project.' };
     const { isCurrent = true, now: to = at } = (await refresh?.(namespace)) ?? {};
-    const history = await listChanges(store, { tenant, cluster, namespace, from: addSeconds(at, -recentSeconds), to });
-    const notes = [
-      isCurrent ? undefined : 'The latest changes have not been recorded.',
-      summarizeGaps(history.gaps.filter((gap) => isVisible(gap.namespace))),
-    ];
-    return {
-      items: limitChanges(history.changes, canRead),
-      incomplete: notes.filter(Boolean).join(' ') || undefined,
-    };
+    const from = addSeconds(at, -recentSeconds);
+    const { changes, gaps } = await listChanges(store, { tenant, cluster, namespace, from, to, isOwned });
+    const notes = [isCurrent ? undefined : 'The latest changes have not been recorded.', summarizeGaps(gaps)];
+    return { items: changes, incomplete: notes.filter(Boolean).join(' ') || undefined };
   };
   return isRecordable(client) ? { ...client, readHistory } : client;
 }

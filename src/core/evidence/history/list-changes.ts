@@ -1,7 +1,8 @@
 import type { Change } from '../../../contracts/changes/change.ts';
-import type { HistoryGap, Recording } from '../../../contracts/changes/history.ts';
+import { type HistoryGap, isOverdue, type Recording } from '../../../contracts/changes/history.ts';
 import { addSeconds, compareByTime, type Instant } from '../../../contracts/common/time.ts';
 import { formatAwsRef } from '../../../views/aws/resources.ts';
+import { limitChanges } from '../../platform/access/tenancy/project-changes.ts';
 import type { Item, Store, Write } from '../../platform/ports/storage.ts';
 import { deriveId } from '../../platform/store/hash.ts';
 import { historyPartition, indexes, keys, prefixes } from '../../platform/store/keys.ts';
@@ -23,6 +24,8 @@ export interface ChangeQuery extends HistoryRef {
   to: Instant;
   /** The most changes to return (default 500). Older ones are reported as a gap. */
   limit?: number;
+  /** Limits the result for a project, as in {@link limitChanges}. What it leaves out does not count toward `limit`. */
+  isOwned?(namespace: string | undefined): boolean;
 }
 
 /** Changes, newest first, and the periods in which some may be missing. */
@@ -33,6 +36,8 @@ export interface ChangeHistory {
 
 const maxGaps = 50;
 const maxResultLength = 2_000_000;
+/** Bounds the work of skipping the changes of other projects. */
+const maxScanned = 10_000;
 
 /** Returns what a Region's history has in place of a cluster's ID, which cannot contain a colon. */
 export const getAwsHistory = (region: string): string => `aws:${region}`;
@@ -74,16 +79,12 @@ export function createGapItem({ tenant, cluster }: HistoryRef, gap: HistoryGap):
 export const getReadTime = (recording: Recording, namespace: string | undefined): Instant | undefined =>
   recording.partialReads.find((read) => read.namespace === namespace)?.at ?? recording.readAt;
 
-/** Whether more time has passed since a read than a slow or missed one explains. */
-export const isOverdue = ({ intervalSeconds }: Recording, readAt: Instant, now: Instant): boolean =>
-  now > addSeconds(readAt, 3 * Math.max(60, intervalSeconds));
-
 /** Reads the recorded changes of a cluster or namespace. The caller must have checked that the user may see them. */
 export async function listChanges(store: Store, query: ChangeQuery): Promise<ChangeHistory> {
   const { namespace, from, limit = 500 } = query;
   const namespaces = namespace === undefined ? [undefined] : [namespace, ''];
   const [lists, gaps] = await Promise.all([
-    Promise.all(namespaces.map((name) => takeChanges(iterateChanges(store, query, name), from, limit))),
+    Promise.all(namespaces.map((name) => takeChanges(iterateChanges(store, query, name), query, limit))),
     listGaps(store, query),
   ]);
   const all = lists.flatMap((list) => list.changes).sort((a, b) => compareByTime(b, a));
@@ -98,13 +99,13 @@ export async function listChanges(store: Store, query: ChangeQuery): Promise<Cha
 
 /** Lists the parts of a period in which changes may not have been recorded. */
 export async function listGaps(store: Store, query: ChangeQuery): Promise<HistoryGap[]> {
-  const { tenant, cluster, namespace, from, to } = query;
+  const { tenant, cluster, namespace, from, to, isOwned = () => true } = query;
   const [recording, ...stored] = await Promise.all([
     loadItem(store, schemas.recording, keys.recording(tenant, cluster)).catch(skipUnreadable),
     ...(namespace === undefined ? [undefined] : [namespace, '']).map((name) => readGaps(store, query, name)),
   ]);
   return [...listCurrentGaps(recording?.value, query), ...stored.flat()]
-    .filter((gap) => gap.from <= to && gap.to >= from)
+    .filter((gap) => gap.from <= to && gap.to >= from && (!gap.namespace || isOwned(gap.namespace)))
     .map((gap) => ({ ...gap, ...(gap.from < from && { from }), ...(gap.to > to && { to }) }));
 }
 
@@ -114,7 +115,7 @@ export const listObjectChanges = async (
   query: ChangeQuery,
   object: Change['object'],
 ): Promise<Change[]> =>
-  (await takeChanges(iterateChanges(store, query, getHistoryNamespace(object)), query.from, 200)).changes;
+  (await takeChanges(iterateChanges(store, query, getHistoryNamespace(object)), query, 200)).changes;
 
 /** Returns the newest recorded change in a namespace, or of a cluster-scoped object for `''`. */
 export async function findLatestChange(
@@ -146,13 +147,16 @@ async function* iterateChanges(store: Store, query: ChangeQuery, namespace: stri
 }
 
 /** `cutAt` is the time of the newest change that was left out. */
-async function takeChanges(items: AsyncIterable<Item>, from: Instant, limit: number) {
+async function takeChanges(items: AsyncIterable<Item>, { from, isOwned }: ChangeQuery, limit: number) {
   const changes: Change[] = [];
-  let length = 0;
+  let [length, scanned] = [0, 0];
   for await (const item of items) {
-    const change = parseList(schemas.change, [item])[0]?.value.change;
+    const recorded = parseList(schemas.change, [item])[0]?.value.change;
+    if (recorded === undefined) continue;
+    if (recorded.at < from) break;
+    if (++scanned > maxScanned) return { changes, cutAt: recorded.at };
+    const [change] = isOwned ? limitChanges([recorded], isOwned) : [recorded];
     if (change === undefined) continue;
-    if (change.at < from) break;
     length += JSON.stringify(change).length;
     if (changes.length >= limit || length > maxResultLength) return { changes, cutAt: change.at };
     changes.push(change);

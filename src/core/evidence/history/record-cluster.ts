@@ -1,5 +1,10 @@
 import pMap from 'p-map';
-import type { HistorySettings, ObjectVersions, Recording } from '../../../contracts/changes/history.ts';
+import {
+  type HistorySettings,
+  isOverdue,
+  type ObjectVersions,
+  type Recording,
+} from '../../../contracts/changes/history.ts';
 import { MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { KubeObject, ObjectRef } from '../../../contracts/kubernetes/core.ts';
@@ -10,14 +15,7 @@ import { historyPartition, keys, prefixes } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
 import { type Stored, schemas, updateItem, upsertItem } from '../../platform/store/schemas.ts';
 import { kindsWithHealth } from './health.ts';
-import {
-  createGapItem,
-  getHistoryNamespace,
-  getReadTime,
-  type HistoryRef,
-  isOverdue,
-  nameSubject,
-} from './list-changes.ts';
+import { createGapItem, getHistoryNamespace, getReadTime, type HistoryRef, nameSubject } from './list-changes.ts';
 import { findReadableTypes, maxOtherTypes } from './readable-types.ts';
 import { assertTimeLeft, type ObjectGroup, type ReadContext, recordObjects } from './record-objects.ts';
 import { alwaysRecordedTypes, isListedInFull, type RecordedType } from './recorded-types.ts';

@@ -9,9 +9,8 @@ import type { CounterPreview, RequestPreview } from '../../../contracts/probes/r
 import { shortenAround } from '../../../text/excerpt.ts';
 import { addPeriod } from '../../../text/text.ts';
 import { createStateReader, type StateReader } from '../../diagnosis/collect/state-reader.ts';
+import { authorizeCluster } from '../../evidence/history/access.ts';
 import { openWithSources } from '../../platform/access/evidence-sources/attach.ts';
-import { assertTenantCluster, listConnectedClusters } from '../../platform/access/tenancy/clusters.ts';
-import { authorizeTarget } from '../../platform/access/tenancy/projects.ts';
 import { redactJson, redactText } from '../../platform/common/redaction.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import { findHealthChecks, type HealthChecks } from '../verification/readers/health-checks.ts';
@@ -44,9 +43,7 @@ export async function previewRequests(
 ): Promise<RequestPreview> {
   const { store, settings } = ports;
   const [{ tenant }, { namespace }, at] = [user, target, ports.clock.now()];
-  const cluster = request.cluster ?? (await getOnlyCluster(ports, tenant));
-  await assertTenantCluster(ports, tenant, cluster);
-  const project = await authorizeTarget(store, user, { cluster, namespace });
+  const { cluster, project } = await authorizeCluster(ports, user, { cluster: request.cluster, namespace });
   const client = await openWithSources(ports, { tenant, project, cluster, session: ports.ids.next() });
   const diagnosis = { ...(await settings.read(tenant, 'diagnosis')).value, signals: budget };
   const reader = createStateReader({
@@ -93,12 +90,6 @@ export async function previewRequests(
       `From a shared source, the queries read only series with the namespace ${own.allowedNamespaces.join(' or ')}.`,
     );
   return { ...empty, counters, problems, notes };
-}
-
-async function getOnlyCluster(ports: PreviewPorts, tenant: string): Promise<string> {
-  const [only, other] = await listConnectedClusters(ports, tenant);
-  if (only !== undefined && other === undefined) return only.id;
-  throw new MendgateError('InvalidInput', 'the cluster is missing', 'Name one from `mendgate clusters list`.');
 }
 
 function describeFailure(error: unknown): string {

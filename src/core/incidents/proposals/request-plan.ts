@@ -73,7 +73,7 @@ export async function buildPlanRequest(
   if ('refused' in draft) throw refuse(draft.refused);
   const { proposal } = draft;
   const foreign = await findForeignTarget(store, proposal);
-  if (foreign !== undefined) throw refuse(`${foreign} belongs to another project`);
+  if (foreign !== undefined) throw refuse(`${foreign} is outside the project`);
 
   const reason = `${user.id} asked to ${type} "${title}"${note ? `: ${note}` : ''}`;
   return combine(

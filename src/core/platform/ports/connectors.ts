@@ -34,7 +34,7 @@ export interface Connectors extends ServiceSender {
 
 /** Provides connectors with a tenant's connections and secrets. */
 export interface ConnectionLookup {
-  /** @throws MendgateError `Forbidden` if it belongs to a project outside the scope. */
+  /** Returns undefined also if it belongs to a project outside the scope. */
   findConnection(scope: AccessScope, name: string): Promise<ConnectionSpec | undefined>;
   readSecret(tenant: string, credential: string): Promise<Secret>;
 }

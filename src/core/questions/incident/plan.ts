@@ -120,7 +120,7 @@ async function draftPlan(ports: PlanPorts, input: Input, asked: QuestionOrigin):
   const foreign = await findForeignTarget(store, draft.proposal);
   return foreign === undefined
     ? { proposal: await addCitations(store, draft.proposal), finding }
-    : { refused: `${foreign} belongs to another project.` };
+    : { refused: `${foreign} is outside the project.` };
 }
 
 async function buildOpening(

@@ -62,7 +62,7 @@ export async function examineTopic(
   const { tenant } = user;
   const at = ports.clock.now();
   const topic = limitTopic(found);
-  const { cluster, subjects, existingNamespaces } = topic;
+  const { cluster, subjects } = topic;
   const projects = await listProjects(ports.store, tenant);
   const groups = subjects.length > 0 ? [...Map.groupBy(subjects, getNamespace)] : [[undefined, []] as const];
   const targets = groups.map(([namespace, named]) => {
@@ -89,7 +89,7 @@ export async function examineTopic(
     observations: parts.flatMap((part) => part.diagnosis.observations ?? []),
     evidenceGaps: parts.flatMap((part) => part.diagnosis.evidenceGaps),
   };
-  const target = { ...first.target, diagnosis, existingNamespaces };
+  const target = { ...first.target, diagnosis };
   const context = await openReadContext(ports, target, { ...first.record, reads }, user);
   const record = limitRecord(context);
   const changes =

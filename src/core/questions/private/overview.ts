@@ -31,7 +31,7 @@ const changeLimits = { items: 20, length: 20_000 };
  * @param record - Contains only what is in scope.
  */
 export function buildOverview(
-  { gaps, existingNamespaces: _namespaces, ...topic }: FoundTopic,
+  { gaps, ...topic }: FoundTopic,
   { scope, diagnosis }: InvestigationSubject,
   record: ClusterStateRecord,
   history: { changes: Change[]; gaps: string[] },

@@ -5,35 +5,19 @@ import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
 import type { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { QuestionTopic } from '../../../contracts/llm/overview.ts';
-import {
-  canAccessProject,
-  findOwningProject,
-  getProjectLimit,
-  listAssignedNamespaces,
-} from '../../../contracts/tenancy/project.ts';
+import { getProjectLimit } from '../../../contracts/tenancy/project.ts';
 import { inferWorkloadName } from '../../alerts/workload-names.ts';
 import { longRunningKinds } from '../../evidence/cluster/workloads/kinds.ts';
 import { toTarget } from '../../evidence/finding.ts';
-import { listConnectedClusters } from '../../platform/access/tenancy/clusters.ts';
-import { listProjects } from '../../platform/access/tenancy/projects.ts';
+import { listOwnClusters, type OwnCluster } from '../../platform/access/tenancy/projects.ts';
 import { loadTenants } from '../../platform/access/tenancy/tenants.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 
 type TopicPorts = Pick<Ports, 'store' | 'inventory' | 'clusters' | 'aws'>;
 
-/** The part of a cluster that a user may ask about. */
-interface Territory {
-  cluster: string;
-  /** Absent if its namespaces must be listed in the cluster. */
-  namespaces: string[] | undefined;
-  isOwn(namespace: string): boolean;
-}
-
 /** A topic, and where its names could not be looked up. */
 export interface FoundTopic extends QuestionTopic {
   gaps: string[];
-  /** The user's namespaces in the cluster, if their projects own all that no other project does. */
-  existingNamespaces: string[] | undefined;
 }
 
 const maxClusters = 10;
@@ -71,30 +55,32 @@ export async function findTopic(
   { text, previous, session }: { text: string; previous: QuestionTopic | undefined; session: string },
 ): Promise<FoundTopic> {
   const words = listWords(text);
-  const all = await listTerritories(ports, user, previous?.cluster ?? ports.inventory.defaultCluster);
+  const preferred = previous?.cluster ?? ports.inventory.defaultCluster;
+  const all = (await listOwnClusters(ports, user)).sort(
+    (a, b) => Number(b.id === preferred) - Number(a.id === preferred),
+  );
   // The ID of an EKS cluster can be an ARN, which ends with its name.
-  const named = all.filter(({ cluster }) => words.has(cluster.toLowerCase().replace(/.*[:/@]/, '')));
+  const named = all.filter(({ id }) => words.has(id.toLowerCase().replace(/.*[:/@]/, '')));
   const territories = named.length > 0 ? named : all;
   const gaps = new Set<string>();
   if (territories.length > maxClusters) gaps.add(`Only ${maxClusters} clusters were searched. Name the cluster`);
   const search: Search = { words, session, gaps };
   const matches = await Promise.all(
     territories.slice(0, maxClusters).map(async (territory) => ({
-      cluster: territory.cluster,
-      ...(await searchCluster(ports, territory, search)),
+      id: territory.id,
+      subjects: await searchCluster(ports, territory, search),
     })),
   );
-  const toTopic = (topic: Omit<QuestionTopic, 'otherClusters'>, others: readonly { cluster: string }[] = []) => ({
+  const toTopic = (topic: Omit<QuestionTopic, 'otherClusters'>, others: readonly { id: string }[] = []) => ({
     ...topic,
-    existingNamespaces: getProjectLimit(user) && matches.find(({ cluster }) => cluster === topic.cluster)?.listed,
-    otherClusters: others.slice(0, maxClusters).map(({ cluster }) => cluster),
+    otherClusters: others.slice(0, maxClusters).map(({ id }) => id),
     gaps: [...gaps],
   });
 
   const withWorkloads = matches.filter(({ subjects }) => subjects.some(({ kind }) => kind !== 'Namespace'));
   const [best, ...others] =
     withWorkloads.length > 0 ? withWorkloads : matches.filter(({ subjects }) => subjects.length > 0);
-  if (best) return toTopic({ cluster: best.cluster, subjects: best.subjects }, others);
+  if (best) return toTopic({ cluster: best.id, subjects: best.subjects }, others);
   const hasAws = await mayReadAws(ports, user);
   const resource = hasAws && named.length === 0 ? await searchAws(ports, search) : undefined;
   if (resource) return toTopic({ subjects: [resource] });
@@ -103,36 +89,13 @@ export async function findTopic(
   if (
     previous &&
     !previous.isDefault &&
-    (previous.cluster ? previous.cluster === first?.cluster : hasAws && named.length === 0)
+    (previous.cluster ? previous.cluster === first?.id : hasAws && named.length === 0)
   ) {
     const subjects = previous.subjects.filter((item) => !previous.cluster || first?.isOwn(item.namespace ?? item.name));
     if (subjects.length > 0) return toTopic({ cluster: previous.cluster, subjects });
   }
   const subjects = (first?.namespaces ?? []).map((name) => ({ kind: 'Namespace', name }));
-  return toTopic({ cluster: first?.cluster, subjects, ...(named.length === 0 && { isDefault: true }) }, rest);
-}
-
-/** Lists the clusters in which a user has anything, with the preferred one first. */
-async function listTerritories(
-  ports: TopicPorts,
-  user: Principal,
-  preferred: string | undefined,
-): Promise<Territory[]> {
-  const projects = await listProjects(ports.store, user.tenant);
-  const territories = (await listConnectedClusters(ports, user.tenant)).map(
-    ({ id: cluster, namespaces: connected }) => {
-      const isOwn = (namespace?: string) => canAccessProject(user, findOwningProject(projects, { cluster, namespace }));
-      const assigned = listAssignedNamespaces(projects, cluster);
-      return {
-        cluster,
-        isOwn,
-        namespaces: (connected ?? (isOwn() ? undefined : assigned))?.filter((name) => isOwn(name)),
-      };
-    },
-  );
-  return territories
-    .filter(({ namespaces }) => namespaces?.length !== 0)
-    .sort((a, b) => Number(b.cluster === preferred) - Number(a.cluster === preferred));
+  return toTopic({ cluster: first?.id, subjects, ...(named.length === 0 && { isDefault: true }) }, rest);
 }
 
 /** No project owns AWS resources, and only the primary tenant has the deployment's account. */
@@ -155,9 +118,9 @@ const toGap =
     return [];
   };
 
-/** Returns what the words name in a cluster, and the user's namespaces if they had to be listed there. */
-async function searchCluster({ clusters }: TopicPorts, territory: Territory, search: Search) {
-  const { cluster, namespaces, isOwn } = territory;
+/** Returns what the words name in a cluster. */
+async function searchCluster({ clusters }: TopicPorts, territory: OwnCluster, search: Search) {
+  const { id: cluster, namespaces, isOwn } = territory;
   const { words, session, gaps } = search;
   const namedFirst = namespaces?.toSorted((a, b) => Number(words.has(b)) - Number(words.has(a)));
   const onCut = () => void gaps.add(`Only a part of cluster ${cluster} was searched. Name the namespace`);
@@ -177,9 +140,8 @@ async function searchCluster({ clusters }: TopicPorts, territory: Territory, sea
     ...workloads.map(({ metadata }) => metadata.namespace ?? ''),
     ...(await list('Namespace')).map(({ metadata }) => metadata.name),
   ];
-  const own = [...new Set(existing)].filter((name) => name !== '' && isOwn(name));
-  const named = own.filter((name) => words.has(name));
-  return { subjects: matchNames(words, workloads, named), listed: namespaces ? undefined : own };
+  const named = [...new Set(existing)].filter((name) => name !== '' && isOwn(name) && words.has(name));
+  return matchNames(words, workloads, named);
 }
 
 /** Selects the workloads that words name, and the named namespaces that have none of them. */

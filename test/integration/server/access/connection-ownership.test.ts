@@ -38,7 +38,7 @@ test.for(['target', 'undo', 'check', 'monitor'])(
     await giveToFinance();
     await run({ [use]: 'other' });
     const { reason } = await server.until('the end', () => findEndedIncident(server));
-    expect(reason).toContain('other belongs to another project');
+    expect(reason).toContain('connection other not found');
     expectProblem(await ops('POST', '/connections/other/test'), 404, 'NotFound');
     expect([...other.requests, ...api.requests]).toEqual([]);
   },

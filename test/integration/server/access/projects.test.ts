@@ -119,7 +119,7 @@ test('members cannot find an incident that has no project, or its record', async
 
 test('a project and a namespace are enough to find unhealthy pods and request approval', async () => {
   const { server, finance, hr } = await setUp();
-  expectProblem(await hr('POST', '/investigations', { namespace: 'shop' }), 403, 'Forbidden');
+  expectProblem(await hr('POST', '/investigations', shop), 403, 'Forbidden');
   const { id } = (await finance('POST', '/investigations', { project: 'FINANCE', namespace: 'shop' })).body;
   await server.until('a request', () => findPendingApproval(server));
   expect((await finance('GET', `/investigations/${id}`)).body).toMatchObject({
@@ -147,7 +147,7 @@ test("a runbook cannot use another project's connection", async () => {
   await hr('POST', '/executions', { runbook: 'read' });
   const { id, reason } = await server.until('the end', () => findEndedIncident(server));
   expect(reason).toContain('runbook read cannot run');
-  expect((await hr('GET', `/incidents/${id}`)).bytes.toString()).toContain('ledger belongs to another project');
+  expect((await hr('GET', `/incidents/${id}`)).bytes.toString()).toContain('connection ledger not found');
 });
 
 describe('a draft', () => {

@@ -102,7 +102,6 @@ test("members see no other project's changes, and no values of cluster-scoped ob
 
   const all = await operator('GET', '/changes');
   expect(listValues(all)).toEqual(['n-value']);
-  expect(JSON.stringify(all.body.gaps)).toContain('outside of your projects');
 });
 
 test('AWS Regions are offered only to tenant-wide users of the primary tenant', async () => {

@@ -13,6 +13,7 @@ import { buildLogStore, buildMcpServer, buildMetricStore, buildSeries } from '..
 import { askPrivately, clientFor, readThread, sendQuestion } from '../../../support/server/private-questions.ts';
 import { addDocument, startServerWithLlm } from '../../../support/server/reasoning.ts';
 import { addClient, administer, type Client, shop } from '../../../support/server/tenancy.ts';
+import { findEndedIncident } from '../../../support/server/test-server.ts';
 
 const payroll = { namespace: 'payroll' };
 const database = { engine: 'postgres', host: 'ledger.payroll', service: { ...payroll, name: 'ledger' } } as const;
@@ -174,6 +175,19 @@ test.for([
     notes: [{ namespace: 'payroll' }, { workload: 'ledger' }],
     incidents: [{ title: expect.stringContaining(canary) }],
   });
+});
+
+test("in a question about an incident, another project's namespace is refused as an unknown one is", async () => {
+  const { server, requests, fay } = await setUp([{ cluster: 'demo' }]);
+  const { incident } = (await fay('POST', '/incidents', { title: 'Slow', ...shop })).body;
+  await server.until('the end', () => findEndedIncident(server));
+  async function readIn(namespace: string) {
+    await fay('POST', `/incidents/${incident}/questions`, { text: `Read in ${namespace}` });
+    await server.drain();
+    const observations = readAgentInput(requests.at(-1) ?? expect.unreachable())?.observations ?? [];
+    return observations.findLast(({ from }) => from.endsWith(`${namespace}/ledger`))?.text.replace(namespace, 'NAME');
+  }
+  expect(await readIn('payroll')).toEqual((await readIn('nowhere')) ?? expect.unreachable());
 });
 
 test('a question is answered with the rights of that moment, and an answer is hidden once they are gone', async () => {

@@ -13,10 +13,9 @@ import { normalizeLine } from '../../../../text/text.ts';
 import { describeSubmitter } from '../../../../views/remediation/submission.ts';
 import { checkReply, loadModelGuard } from '../../../llm/prose.ts';
 import { assertTenantCluster } from '../../../platform/access/tenancy/clusters.ts';
-import { authorizeTarget } from '../../../platform/access/tenancy/projects.ts';
+import { authorizeTarget, type TargetPorts } from '../../../platform/access/tenancy/projects.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
 import type { Ports } from '../../../platform/ports/ports.ts';
-import type { Store } from '../../../platform/ports/storage.ts';
 import { commit } from '../../../platform/store/commit.ts';
 import { deriveId } from '../../../platform/store/hash.ts';
 import { buildPlannedIncident } from '../../planned-incident.ts';
@@ -39,7 +38,7 @@ export async function submitProposals(
   const { store } = ports;
   const { tenant } = caller;
   const requests = body.proposals.map((request, index) => normalizeRequest(request, body, index));
-  const project = await resolveProject(store, caller, { ...body, proposals: requests });
+  const project = await resolveProject(ports, caller, { ...body, proposals: requests });
   if (body.cluster !== undefined) await assertTenantCluster(ports, tenant, body.cluster);
   const now = ports.clock.now();
   const draft: Incident = {
@@ -62,7 +61,7 @@ export async function submitProposals(
   };
   const proposals = await draftAll(ports, draft, caller, requests);
   for (const namespace of new Set(proposals.flatMap(listChangedNamespaces)))
-    await authorizeTarget(store, caller, { cluster: draft.cluster, namespace });
+    await authorizeTarget(ports, caller, { cluster: draft.cluster, namespace });
 
   const remediations = proposals.map(({ remediation }) => remediation);
   const guard = await loadModelGuard(ports.settings, tenant);
@@ -109,11 +108,15 @@ function normalizeRequest(request: ProposedAction, body: SubmissionRequest, inde
 }
 
 /** Runs before anything is read, so that a refusal reveals nothing about another project's resources. */
-async function resolveProject(store: Store, caller: Principal, body: SubmissionRequest): Promise<string | undefined> {
+async function resolveProject(
+  ports: TargetPorts,
+  caller: Principal,
+  body: SubmissionRequest,
+): Promise<string | undefined> {
   const { cluster, project } = body;
   const owners = await pMap(body.proposals, ({ target }) => {
     const scope = isAwsResource(target) ? {} : { cluster, namespace: target.namespace };
-    return authorizeTarget(store, caller, { ...scope, project });
+    return authorizeTarget(ports, caller, { ...scope, project });
   });
   if (new Set(owners).size === 1) return owners[0];
   throw new MendgateError(

@@ -22,6 +22,7 @@ import { listConnections } from '../../../platform/access/connections/connection
 import { openIncidentSources } from '../../../platform/access/evidence-sources/scan-budget.ts';
 import { requireCluster } from '../../../platform/access/tenancy/clusters.ts';
 import { listProjects } from '../../../platform/access/tenancy/projects.ts';
+import type { Cluster } from '../../../platform/ports/cluster.ts';
 import type { Ports } from '../../../platform/ports/ports.ts';
 import { incidentPartition, prefixes } from '../../../platform/store/keys.ts';
 import { loadItems } from '../../../platform/store/read.ts';
@@ -32,7 +33,7 @@ import { recordToolCall, type SourceToolCall } from '../../tool-call-audit.ts';
 import type { InvestigationSubject } from '../subject.ts';
 import { openAwsScope } from './aws/account.ts';
 import type { ToolContext } from './reader.ts';
-import { type ReadScope, resolveReadScope } from './scope.ts';
+import { ownsCluster, type ReadScope, resolveReadScope } from './scope.ts';
 
 /** What is read about: an incident, or the topic of a question outside one. `id` is what pays for the reads. */
 export interface ReadTarget
@@ -42,8 +43,6 @@ export interface ReadTarget
   > {
   /** Set to read in every project of the user. `project` then only selects evidence sources and repositories. */
   spansProjects?: true;
-  /** See {@link ReadScope.existingNamespaces}. */
-  existingNamespaces?: ReadScope['existingNamespaces'];
 }
 
 /** Returns the project that limits reads. For a user who has access to all projects, none limits a question. */
@@ -157,10 +156,20 @@ export async function openClients(
   const client = await ports.clusters.open(cluster, 'reader', { session });
   // A simulated cluster has nothing to do with a connected account.
   const mayUseAws = !client.isSimulated || aws !== undefined;
+  const { subject } = shared;
+  const isMember = user !== undefined && getProjectLimit(user) !== undefined;
   return {
     ...shared,
+    ...(isMember && { subject: { ...subject, scope: await limitToExisting(subject.scope, client) } }),
     // The cluster can be investigated even if no account opens.
     aws: mayUseAws ? await openAws().catch(() => undefined) : undefined,
     cluster: attachHistory(ports.store, { tenant, cluster, client }, { at: now ?? clusterState.at }),
   };
+}
+
+/** Sets {@link ReadScope.existingNamespaces} for a scope that has all of a cluster except other projects' namespaces. */
+async function limitToExisting(scope: ReadScope, client: Cluster): Promise<ReadScope> {
+  if (!ownsCluster(scope) || scope.connectedNamespaces !== undefined) return scope;
+  const listed = await client.list('Namespace', undefined, { omitManagedFields: true }).catch(() => []);
+  return { ...scope, existingNamespaces: listed.map(({ metadata }) => metadata.name).concat(scope.namespace ?? []) };
 }

@@ -67,7 +67,7 @@ export interface Ownership {
  * project. For an incident without a project, that is all that no project owns.
  */
 export function resolveReadScope(
-  { namespace, workload, existingNamespaces }: Pick<ReadScope, 'namespace' | 'workload' | 'existingNamespaces'>,
+  { namespace, workload }: Pick<ReadScope, 'namespace' | 'workload'>,
   { calledNamespaces = [] }: ClusterStateRecord,
   { projects, cluster, project, user, spansProjects, shared, connected }: Ownership = { projects: [] },
 ): ReadScope {
@@ -94,7 +94,6 @@ export function resolveReadScope(
     isPermitted,
     projectNamespaces: project === undefined ? undefined : [...known].filter(isPermitted),
     connectedNamespaces: connected?.filter(isPermitted),
-    existingNamespaces,
     readsClusterResources: isMember && shared?.clusterResources,
   };
 }

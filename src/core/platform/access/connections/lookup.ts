@@ -23,12 +23,8 @@ export function createConnectionLookup(
       if (!Name.safeParse(name).success) return undefined;
       const { tenant } = scope;
       const owner = findConnectionOwner(await listProjects(store, tenant), name);
-      if (owner !== undefined && !isInScope(scope, [owner]))
-        throw new MendgateError(
-          'Forbidden',
-          `connection ${name} belongs to another project`,
-          "Use one of your project's connections, or ask that team to make the change.",
-        );
+      // The connection of another project is as unknown as one that does not exist.
+      if (owner !== undefined && !isInScope(scope, [owner])) return undefined;
       return (await loadItem(store, schemas.namedConnection, keys.namedConnection(tenant, name)))?.value.spec;
     },
     async readSecret(tenant, name) {

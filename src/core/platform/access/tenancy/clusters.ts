@@ -65,6 +65,7 @@ export async function listKnownClusters(ports: InventoryPorts, tenant: string): 
 
 /** Throws `NotFound` unless the cluster is known and the tenant owns it. */
 export async function assertTenantCluster(ports: InventoryPorts, tenant: string, cluster: string): Promise<void> {
+  if ((await listConnectedClusters(ports, tenant)).some(({ id }) => id === cluster)) return;
   await assertClusterOwner(ports.store, tenant, [cluster]);
   if (!(await listKnownClusters(ports, tenant)).includes(cluster)) throw clusterNotFound(cluster);
 }

@@ -1,4 +1,5 @@
 import type { User } from '../../../../contracts/auth/user.ts';
+import { isOverdue } from '../../../../contracts/changes/history.ts';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import { tenantLogId } from '../../../../contracts/incidents/audit-log.ts';
 import {
@@ -6,17 +7,22 @@ import {
   findOwningProject,
   getProjectLimit,
   type Location,
+  listAssignedNamespaces,
   type Project,
 } from '../../../../contracts/tenancy/project.ts';
 import { formatScope } from '../../../../views/tenancy/project.ts';
+import type { InventoryCluster } from '../../ports/cluster.ts';
 import type { Ports } from '../../ports/ports.ts';
 import type { Store } from '../../ports/storage.ts';
 import { commit } from '../../store/commit.ts';
-import { keys } from '../../store/keys.ts';
+import { historyPartition, keys, prefixes } from '../../store/keys.ts';
 import { loadItem } from '../../store/read.ts';
 import { schemas, upsertItem } from '../../store/schemas.ts';
+import { assertTenantCluster, type InventoryPorts, listConnectedClusters } from './clusters.ts';
 
 type Reader = Pick<Store, 'get'>;
+/** The ports that {@link authorizeTarget} needs. */
+export type TargetPorts = InventoryPorts & Pick<Ports, 'clock'>;
 
 /** Lists a tenant's projects. */
 export async function listProjects(store: Reader, tenant: string): Promise<Project[]> {
@@ -64,23 +70,27 @@ export async function assertProjects(
 
 /**
  * Checks that the caller may work on a cluster or namespace, and returns the project that the work belongs to: the
- * owner of the target, or else the requested project.
+ * owner of the target, or else the requested project. Call it before any other check of the target, so that a member of
+ * projects gets the same error for the target of another project as for one that does not exist.
  *
- * @throws MendgateError `Forbidden` if the target is outside the caller's projects, or `InvalidInput` if the requested
- * project is unknown or another project owns the target.
+ * @throws MendgateError `Forbidden` if the target is outside the caller's projects, `NotFound` for an unknown cluster, or
+ * `InvalidInput` if the requested project is unknown or another project owns the target.
  */
 export async function authorizeTarget(
-  store: Reader,
+  ports: TargetPorts,
   caller: User,
   target: Location & { project?: string | undefined },
 ): Promise<string | undefined> {
-  const owner = findOwningProject(await listProjects(store, caller.tenant), target);
-  if (!canAccessProject(caller, owner))
+  const { store } = ports;
+  const projects = await listProjects(store, caller.tenant);
+  const owner = findOwningProject(projects, target);
+  if (!canAccessProject(caller, owner) || (await isAbsentFromSharedCluster(ports, caller, projects, target)))
     throw new MendgateError(
       'Forbidden',
       `${formatScope(target)} is not in any of your projects`,
-      'Use a cluster and namespace from `mendgate access projects list`, or ask an owner for access.',
+      'Use a cluster and namespace from `mendgate access projects list`, or ask an owner for access. A new namespace can take a minute to appear.',
     );
+  if (target.cluster !== undefined) await assertTenantCluster(ports, caller.tenant, target.cluster);
   if (target.project === undefined || target.project === owner) return owner;
   await assertProjects(store, caller, [target.project]);
   if (owner === undefined) return target.project;
@@ -89,6 +99,42 @@ export async function authorizeTarget(
     `${formatScope(target)} belongs to project ${owner}, not ${target.project}`,
     'Omit the project, or use one of its namespaces.',
   );
+}
+
+/**
+ * A project that owns the rest of a shared cluster would otherwise be refused only the namespaces that other projects
+ * have. Not every function can read a cluster, so the change history says what exists, for as long as it is current.
+ */
+async function isAbsentFromSharedCluster(
+  { store, clock }: TargetPorts,
+  caller: User,
+  projects: readonly Project[],
+  { cluster, namespace }: Location,
+): Promise<boolean> {
+  const others = projects.filter(({ id }) => !canAccessProject(caller, id));
+  if (cluster === undefined || namespace === undefined) return false;
+  if (listAssignedNamespaces(others, cluster).length === 0) return false;
+  if (listAssignedNamespaces(projects, cluster).includes(namespace)) return false;
+  const recording = (await loadItem(store, schemas.recording, keys.recording(caller.tenant, cluster)))?.value;
+  if (recording?.readAt === undefined || isOverdue(recording, recording.readAt, clock.now())) return false;
+  const objects = { pk: historyPartition(caller.tenant, cluster), prefix: prefixes.objectVersions(namespace) };
+  return (await store.query({ ...objects, limit: 1 })).items.length === 0;
+}
+
+/** The part of a connected cluster that a user may access. Without `namespaces`, the cluster must be asked for them. */
+export interface OwnCluster extends Pick<InventoryCluster, 'id' | 'identities' | 'namespaces'> {
+  isOwn(namespace?: string): boolean;
+}
+
+/** Lists the connected clusters in which a user has anything. */
+export async function listOwnClusters(ports: InventoryPorts, caller: User): Promise<OwnCluster[]> {
+  const projects = await listProjects(ports.store, caller.tenant);
+  return (await listConnectedClusters(ports, caller.tenant)).flatMap(({ id, identities, namespaces: connected }) => {
+    const isOwn = (namespace?: string) =>
+      canAccessProject(caller, findOwningProject(projects, { cluster: id, namespace }));
+    const namespaces = (connected ?? (isOwn() ? undefined : listAssignedNamespaces(projects, id)))?.filter(isOwn);
+    return namespaces?.length === 0 ? [] : { id, identities, ...(namespaces && { namespaces }), isOwn };
+  });
 }
 
 /**
