@@ -275,7 +275,7 @@ test('a failed check stops the CDK app until it is skipped', async () => {
   await startAws({ 'account-settings': quota(10) });
   await expect(runApp()).rejects.toThrow(/Nothing was deployed.*-c mendgate:skipChecks=lambda$/);
   await expect(runApp({ 'mendgate:skipChecks': 'lambda' })).resolves.toBeUndefined();
-  await expect(runApp({ 'mendgate:skipChecks': 'lamda' })).rejects.toThrow(/skipChecks.*"lambda"/);
+  await expect(runApp({ 'mendgate:skipChecks': 'lamda' })).rejects.toThrow(/skipChecks.*one of .*lambda/);
 });
 
 test('a check that lacks a permission does not pass', async () => {
