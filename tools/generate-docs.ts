@@ -210,9 +210,8 @@ npx mendgate config set history detection.enabled=true retentionDays=30    # sin
 npx mendgate config set history history.json                               # the whole document
 \`\`\`
 
-A saved version takes precedence over [the default files](../../layers/default-config). It also replaces a document in the server's
-\`--default-config\` directory or the Helm chart's \`settings\`, but only until the server starts with a change to that document. The document is
-then saved as a new version in every tenant that has one, and the audit log records that.
+A saved version takes precedence over [the default files](../../layers/default-config), and over those in the server's \`--default-config\`
+directory. To deploy a setting, put it in the [configuration document](provisioning.md).
 
 Every version is kept, and [can be restored](setting-history.md).
 

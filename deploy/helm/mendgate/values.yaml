@@ -36,9 +36,6 @@ config:
   logFormat: json
   shutdownTimeout: 20
   # The server downloads a 23 MB search model from Hugging Face. Without internet access, add `embeddings: "off"`.
-# The defaults of every tenant: complete documents that replace those in layers/default-config, by name. With one tenant,
-# use configuration.settings instead.
-settings: {}
 # A Secret whose keys become environment variables, such as LLM_API_KEY and those that configuration names.
 # It must exist before the chart is installed.
 existingSecret: ""

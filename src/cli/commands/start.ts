@@ -1,4 +1,3 @@
-import { join } from 'node:path';
 import { Command, Option } from 'commander';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import { isLocalhost } from '../../contracts/common/hosts.ts';
@@ -23,7 +22,6 @@ import {
   startServer,
 } from '../../runtime/local/start.ts';
 import { type LogOptions, logLevels, openServerLog, type ServerLog } from '../../runtime/local/telemetry/logs.ts';
-import { quoteShellWord } from '../../text/text.ts';
 import { defineCommand } from '../define-command.ts';
 import { collectValues, defaultKubeconfig, evidenceOptions } from '../options.ts';
 import { printJson, printLine, printStderr, printTable } from '../output/terminal.ts';
@@ -230,7 +228,6 @@ async function runServer(options: StartOptions, session: Session, { entries, war
   for (const { key, value, source } of entries)
     if (source !== 'default' && !source.startsWith('--')) output.print(`  config    ${key}: ${value} (from ${source})`);
   printDocumentSources(output, options, server.defaulted);
-  warnAboutOverridden(output, server, options, session);
   output.print('  stop      Ctrl+C (state is saved, and work resumes on the next start)');
   output.print();
   await signaled;
@@ -352,21 +349,6 @@ function printDocumentSources(output: Output, { defaultConfig }: StartOptions, d
   const loaded = SettingName.options.filter((name) => name !== 'prompts' && !defaulted.includes(name));
   if (loaded.length > 0) output.print(`  loaded    ${loaded.join(', ')} (from ${defaultConfig})`);
   if (defaulted.length > 0) output.print(`  defaults  ${defaulted.join(', ')} (not found in ${defaultConfig})`);
-}
-
-function warnAboutOverridden(
-  output: Output,
-  server: ServerHandle,
-  options: StartOptions,
-  { commandPrefix }: Session,
-): void {
-  for (const { name, tenants } of server.overridden) {
-    const file = join(options.defaultConfig ?? '', `${name}.json`);
-    output.warn(
-      `${file} is not in force, because a different version was saved in tenant ${tenants.join(', ')}. ` +
-        `To use the file, run as an owner there: ${commandPrefix} config set ${name} ${quoteShellWord(file)}`,
-    );
-  }
 }
 
 /** npm and the launcher forward a copy of each signal. So only a Ctrl+C that comes later ends the process at once. */

@@ -53,7 +53,7 @@ const UpdateSettingResponse = SettingVersion.pick({ version: true, sha256: true 
 });
 nameSchema({ UpdateSettingResponse }, 'The version created by an update.');
 
-const SettingHistoryEntry = SettingVersion.pick({ by: true, at: true, isDeployed: true, restoredFrom: true })
+const SettingHistoryEntry = SettingVersion.pick({ by: true, at: true, restoredFrom: true })
   .partial()
   .extend({
     /** 0 is the default, which has no author and no time. */

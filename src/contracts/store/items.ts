@@ -329,9 +329,6 @@ export const KillSwitch = z.strictObject({
 });
 export type KillSwitch = z.infer<typeof KillSwitch>;
 
-/** The `deployedSha256` of a version from before it was recorded. The next start fills it in, and keeps the version. */
-export const unknownDeployment = 'unknown';
-
 /** One saved version of a setting. */
 export const SettingVersion = z.strictObject({
   tenant: z.string(),
@@ -339,10 +336,6 @@ export const SettingVersion = z.strictObject({
   version: z.int().min(1),
   document: z.record(z.string(), Json),
   sha256: z.string(),
-  /** The hash of the deployment's document that this version has replaced. */
-  deployedSha256: z.string().optional(),
-  /** Set if the version is a copy of the deployment's document, and no user has saved it. */
-  isDeployed: z.literal(true).optional(),
   /** The earlier version that this one is a copy of. 0 is the default. */
   restoredFrom: z.int().min(0).optional(),
   /** How it differs from what it replaced, as in the audit log. The default is not stored, and can change. */

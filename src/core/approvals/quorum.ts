@@ -49,7 +49,7 @@ export async function loadRoster(store: Store, tenant: string, site?: Site): Pro
   return {
     approvers,
     onlyApprover: approvers.length === 1 && isComplete ? approvers[0]?.id : undefined,
-    isSingleApproverOn: workflow?.value?.singleApprover === true && !workflow.isDeployed,
+    isSingleApproverOn: workflow?.value?.singleApprover === true,
     hasSelfSignIn: site === undefined || hasSelfSignIn(site),
   };
 }

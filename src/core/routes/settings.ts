@@ -107,9 +107,7 @@ async function saveSetting(
         settingSchemas.policy.parse(document),
         settingSchemas.policy.parse(previous),
       );
-    // Without a saved version, the current one is the deployment's.
-    const deployedSha256 = stored ? stored.deployedSha256 : current.sha256;
-    const change = { ...draft, tenant, deployedSha256, at: clock.now() };
+    const change = { ...draft, tenant, at: clock.now() };
     return buildSettingVersion(change, { ...current, value: previous }, { kind: 'user', id: user.id });
   });
   const warnings = await reviewSetting(ports, tenant, name, document);

@@ -25,23 +25,15 @@ const maxWaitSeconds = 20;
 /**
  * Reads a configuration document and the secrets that it names.
  *
- * @param deployed - The settings that have a file in `--default-config`.
  * @throws MendgateError `InvalidInput`, with the line and key of each problem.
  */
 export async function readDeployedConfiguration(
   { file: path, env }: ProvisioningOptions,
   defaults: DefaultConfig,
-  deployed: readonly string[],
 ): Promise<DeployedConfiguration> {
   const file = parseConfiguration(readDocument(path), path, defaults);
   const secrets = new Map<string, DeployedSecret>();
-  // A change of either would replace what the other has put in force.
-  const problems: Problem[] = deployed
-    .filter((name) => name in file.document.settings)
-    .map((name) => ({
-      path: ['settings', name],
-      message: "is also in --default-config or the chart's settings. Keep only one of them",
-    }));
+  const problems: Problem[] = [];
   for (const { section, name, key, variable } of listSecretReferences(file.document)) {
     const value = env[variable]?.trim();
     const message = `${variable} is not set. Add it to the server's environment or the chart's Secret`;

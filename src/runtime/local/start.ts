@@ -52,7 +52,6 @@ import type { LocalCluster } from './cluster-file.ts';
 import { createLocalClusters, describeClusters, listClusterSources } from './clusters.ts';
 import { composeServer } from './compose.ts';
 import { openDemoMonitor, removeDemoKnowledge, runDemo } from './demo/run.ts';
-import { applyDeployedSettings, type OverriddenSetting } from './deployed-settings.ts';
 import { startDiskMonitor } from './disk-monitor.ts';
 import { createMailerFactory, type EmailOptions } from './email.ts';
 import { limitHeapGrowth } from './heap.ts';
@@ -119,8 +118,6 @@ export interface ServerHandle {
   signInUrl: string;
   /** The settings that have no document in the `defaultConfig` directory. */
   defaulted: string[];
-  /** The documents of that directory that are not in force, with the tenants that have saved a different version. */
-  overridden: OverriddenSetting[];
   /** The configured LLM models, if any. */
   models: string[];
   stop(): Promise<void>;
@@ -138,13 +135,9 @@ async function resolveOptions(options: StartOptions) {
   const hasRealTargets = (options.clusters ?? []).length > 0 || options.aws?.awsRegion !== undefined;
   if (options.demo && !hasRealTargets && options.defaultConfig === undefined)
     defaults.config.recovery = { ...defaults.config.recovery, stabilityWindowSeconds: demoStabilitySeconds };
-  const { defaultConfig, provisioning } = options;
-  const hasFile = (name: SettingName) => name !== 'prompts' && !defaults.defaulted.includes(name);
-  const deployed = defaultConfig === undefined ? [] : SettingName.options.filter(hasFile);
   return {
     ...defaults,
-    deployed,
-    configuration: provisioning && (await readDeployedConfiguration(provisioning, defaults.config, deployed)),
+    configuration: options.provisioning && (await readDeployedConfiguration(options.provisioning, defaults.config)),
     aws: readAwsAccess(options.aws ?? {}),
     createMailer: createMailerFactory(options),
     sso: await createSingleSignOn(options.oidc),
@@ -171,7 +164,7 @@ export async function checkServerOptions(options: StartOptions): Promise<Pick<Se
 export async function startServer(options: StartOptions): Promise<ServerHandle> {
   disableWebAssemblyOptimization();
   limitHeapGrowth();
-  const { config, defaulted, deployed, configuration, ...resolved } = await resolveOptions(options);
+  const { config, defaulted, configuration, ...resolved } = await resolveOptions(options);
   const { aws, createMailer, sso, url, network, metricsToken, searchModels } = resolved;
   const directory = openDataDirectory(options.data);
   const cleanups: (() => void | Promise<void>)[] = [() => directory.close()];
@@ -276,10 +269,9 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
     await bootstrapOwner(startPorts.store, directory.ownerToken, clock.now());
     await recordApproverGroups(startPorts.store, defaultTenant, sso);
     const { onlyRemediations } = options;
-    // A command that runs one plan is not a deployment.
-    const overridden = onlyRemediations ? [] : await applyDeployedSettings(startPorts, config, deployed);
     const webhooks = getDefaultWebhooks(connectedClusters[0]?.id);
     for (const webhook of onlyRemediations ? [] : webhooks) await setUpWebhook(startPorts, webhook);
+    // A command that runs one plan is not a deployment.
     if (configuration && !onlyRemediations)
       await applyDeployedConfiguration(startPorts, configuration, { print: options.print, onError });
     for (const name of [linkSecretName, redactionSecretName])
@@ -328,7 +320,6 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
       address: server.address,
       signInUrl,
       defaulted,
-      overridden,
       models: [...new Set(Object.values(llm.models ?? {}).flat())],
       stop: () => closeAll(cleanups),
     };

@@ -1,11 +1,12 @@
 import type { SettingHistoryEntry } from '../../contracts/api/settings.ts';
+import { deploymentUserId } from '../../contracts/auth/principal.ts';
 
 /** Names a version of a setting. */
 export const nameVersion = (version: number): string => (version === 0 ? 'the default' : `version ${version}`);
 
 /** Says who saved a version. */
-export const describeAuthor = ({ by = '-', isDeployed }: SettingHistoryEntry): string =>
-  isDeployed ? 'The deployment' : by;
+export const describeAuthor = ({ by = '-' }: SettingHistoryEntry): string =>
+  by === deploymentUserId ? 'The deployment' : by;
 
 /** Lists what a version changed. */
 export function listVersionChanges({ version, restoredFrom, changes }: SettingHistoryEntry): string[] {

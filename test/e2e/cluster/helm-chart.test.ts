@@ -1,7 +1,7 @@
 // test/e2e/node/self-hosting.test.ts installs the chart.
 
 import { execFile } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
@@ -60,6 +60,7 @@ test.for<[object, string]>([
   [{ cluster: { read: ['secrets'] } }, 'cannot be granted'],
   [{ cluster: { allow: { workloads: ['*'] }, namespaces: ['shop'] } }, 'outside cluster.namespaces'],
   [{ users: { ada: { role: 'owner' } }, configuration: { projects: {} } }, 'Move users into configuration'],
+  [{ settings: { masking: { patterns: [] } } }, 'Move settings into configuration.settings'],
   [{ ingress: { host: 'https://mendgate.example.com' } }, 'host'],
 ])('rejects %j', ([values, message]) => expect(render(values)).rejects.toThrow(message));
 
@@ -80,15 +81,12 @@ test.for<[object, string | undefined]>([
 async function checkValues(values: object, secret: Record<string, string>) {
   const manifests = await render(values);
   const directory = createTempDir();
-  for (const folder of ['config', 'settings']) {
-    const [checked, used] = [`mendgate-check-${folder}`, folder === 'config' ? 'mendgate' : 'mendgate-settings'].map(
-      (name) => ConfigMap.parse(manifests.find(({ kind, metadata }) => kind === 'ConfigMap' && metadata.name === name)),
-    );
-    expect(checked).toEqual(used);
-    mkdirSync(join(directory, folder));
-    for (const [name, text] of Object.entries(used?.data ?? {})) writeFileSync(join(directory, folder, name), text);
-  }
-  const config = join(directory, 'config/mendgate.yaml');
+  const [checked, used] = ['mendgate-check-config', 'mendgate'].map((name) =>
+    ConfigMap.parse(manifests.find(({ kind, metadata }) => kind === 'ConfigMap' && metadata.name === name)),
+  );
+  expect(checked).toEqual(used);
+  for (const [name, text] of Object.entries(used?.data ?? {})) writeFileSync(join(directory, name), text);
+  const config = join(directory, 'mendgate.yaml');
   return spawnCli(['--data', join(directory, 'data'), 'start', '--check', '--config', config], { env: secret });
 }
 
@@ -101,7 +99,6 @@ test.for<[string, object, RegExp]>([
   ['at the top level', { users: { ada: { role: 'admin' } } }, /users\.ada\.role/],
   ['in a file', { configuration: '# Our team.\nusers:\n  ada: { role: admin }\n' }, /yaml:3: users\.ada\.role/],
   ['in a file that is empty', { configuration: '' }, /is empty/],
-  ['twice', { configuration: { settings: { masking: {} } }, settings: { masking: { patterns: [] } } }, /Keep only one/],
 ])('the check reads entries that are declared %s', async ([, values, message]) => {
   expect((await checkValues(values, {})).stderr).toMatch(message);
 });

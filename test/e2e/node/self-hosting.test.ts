@@ -101,7 +101,7 @@ function installChart(overrides: object = {}): Promise<string> {
     config: { embeddings: 'off' },
     ingress: { host: 'mendgate.example.com', tlsSecret: 'tls' },
     networkPolicy: { from: [{ namespaceSelector: {} }] },
-    settings: { workflow: read('workflow'), recovery: read('recovery') },
+    configuration: { settings: { workflow: read('workflow'), recovery: read('recovery') } },
     ...overrides,
   };
   const args = ['upgrade', '--install', 'mendgate', repoPath('deploy/helm/mendgate'), '-n', ops, '-f', '-', '--wait'];

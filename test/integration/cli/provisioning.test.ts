@@ -12,7 +12,9 @@ import { keys } from '../../../src/core/platform/store/keys.ts';
 import { loadItem } from '../../../src/core/platform/store/read.ts';
 import { schemas, upsertItem } from '../../../src/core/platform/store/schemas.ts';
 import { checkServerOptions, type StartOptions, startServer } from '../../../src/runtime/local/start.ts';
+import { describeAuthor } from '../../../src/views/config/history.ts';
 import { buildSample, sampleSecrets } from '../../support/configuration.ts';
+import { writeFastConfig } from '../../support/process/fast-config.ts';
 import { createTempDir } from '../../support/process/run-cli.ts';
 import { manualRunbook } from '../../support/server/runbooks.ts';
 
@@ -172,6 +174,18 @@ test('an entry that conflicts with the stored data is reported, and is applied o
   expect(errors[0]).toMatch(/configuration\.yaml:\d+: channels\.pager/);
   await withServer(toOptions(data, declared), async (api) => {
     expect((await api.call('list-channels')).items).toMatchObject([{ name: 'pager' }]);
+  });
+});
+
+test("the document's settings are merged into a default file, and a changed file replaces no saved version", async () => {
+  const [data, defaultConfig] = [createTempDir(), writeFastConfig({ workflow: { groupWaitSeconds: 5 } })];
+  const options = toOptions(data, { settings: { workflow: { maxAttempts: 7 } } });
+  await withServer({ ...options, defaultConfig });
+  const changed = writeFastConfig({ workflow: { groupWaitSeconds: 6 } });
+  await withServer({ ...options, defaultConfig: changed }, async (api) => {
+    expect((await getWorkflow(api)).document).toMatchObject({ groupWaitSeconds: 5, maxAttempts: 7 });
+    const { items } = await api.call('list-setting-versions', { params: { name: 'workflow' } });
+    expect(items.filter(({ version }) => version > 0).map(describeAuthor)).toEqual(['The deployment']);
   });
 });
 

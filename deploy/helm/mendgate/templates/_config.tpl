@@ -8,7 +8,11 @@
 {{- with .Values.cluster.prometheus }}
   {{- fail (printf "Replace cluster.prometheus with cluster.evidence: [{type: prometheus, url: %q}]" .) }}
 {{- end }}
-{{- $config := merge (deepCopy .Values.config) (dict "host" "0.0.0.0" "clusters" "clusters.yaml" "defaultConfig" "../settings") }}
+{{- /* These were the defaults of every tenant, so moving them unasked could loosen the rules of the other tenants. */}}
+{{- if .Values.settings }}
+  {{- fail "Move settings into configuration.settings. They then replace the primary tenant's saved versions, and no longer apply to other tenants." }}
+{{- end }}
+{{- $config := merge (deepCopy .Values.config) (dict "host" "0.0.0.0" "clusters" "clusters.yaml") }}
 {{- /* An upgrade that forgets --set-file must not remove all that the file has declared. */}}
 {{- if or (not (kindIs "invalid" .Values.configuration)) .Values.users .Values.webhooks .Values.channels }}
   {{- $_ := set $config "provision" "configuration.yaml" }}
@@ -61,15 +65,6 @@ configuration.yaml: {{ include "mendgate.configuration" . | toJson }}
 {{- else }}
   {{- .Values.configuration | default $sections | toYaml }}
 {{- end }}
-{{- end }}
-
-{{/* The files of the settings directory, as the data of a ConfigMap. */}}
-{{- define "mendgate.settingFiles" }}
-{{- $files := dict }}
-{{- range $name, $document := .Values.settings }}
-  {{- $_ := set $files (print $name ".json") (toJson $document) }}
-{{- end }}
-{{- toYaml $files }}
 {{- end }}
 
 {{/* What the server's container has in common with that of the configuration check. */}}

@@ -1,17 +1,15 @@
 {{- /* The new image checks the new values before Helm changes anything, so that a mistake cannot stop a running server. */}}
-{{- range $name, $template := dict "config" "mendgate.configFiles" "settings" "mendgate.settingFiles" }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: mendgate-check-{{ $name }}
-  namespace: {{ $.Release.Namespace | quote }}
+  name: mendgate-check-config
+  namespace: {{ .Release.Namespace | quote }}
   annotations:
     helm.sh/hook: pre-install,pre-upgrade
     helm.sh/hook-weight: "-1"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-data: {{- include $template $ | trim | nindent 2 }}
-{{- end }}
+data: {{- include "mendgate.configFiles" . | trim | nindent 2 }}
 ---
 apiVersion: v1
 kind: Pod
@@ -43,14 +41,12 @@ spec:
       volumeMounts:
         - { name: tmp, mountPath: /tmp }
         - { name: config, mountPath: /etc/mendgate/config, readOnly: true }
-        - { name: settings, mountPath: /etc/mendgate/settings, readOnly: true }
         {{- range .Values.extraVolumeMounts }}
         - {{ toJson . }}
         {{- end }}
   volumes:
     - { name: tmp, emptyDir: {} }
     - { name: config, configMap: { name: mendgate-check-config } }
-    - { name: settings, configMap: { name: mendgate-check-settings } }
     {{- range .Values.extraVolumes }}
     - {{ toJson . }}
     {{- end }}

@@ -49,7 +49,6 @@ spec:
             - { name: data, mountPath: /var/lib/mendgate }
             - { name: tmp, mountPath: /tmp }
             - { name: config, mountPath: /etc/mendgate/config, readOnly: true }
-            - { name: settings, mountPath: /etc/mendgate/settings, readOnly: true }
             {{- range $writers }}
             - { name: {{ . }}, mountPath: /var/run/secrets/mendgate/{{ . }}, readOnly: true }
             {{- end }}
@@ -62,7 +61,6 @@ spec:
             claimName: {{ .Values.persistence.existingClaim | default "mendgate" | quote }}
         - { name: tmp, emptyDir: {} }
         - { name: config, configMap: { name: mendgate } }
-        - { name: settings, configMap: { name: mendgate-settings } }
         {{- range $writers }}
         - name: {{ . }}
           secret:

@@ -1,4 +1,3 @@
-import { unknownDeployment } from '../../../contracts/store/items.ts';
 import { isEarlierDefaultList } from '../../../shared/remediation/irreversible-actions.ts';
 import { describeRemovedField } from '../../../views/config/removed-fields.ts';
 import { keys } from '../../platform/store/keys.ts';
@@ -43,6 +42,5 @@ export const convertSetting: Conversion<Setting> = async (record, { read, warn }
       warn(
         `Some plans of tenant ${tenant} now ask for approval. ${describeRemovedField(`${name}.${field}`)}. Its value was ${JSON.stringify(value)}.`,
       );
-  const body = { ...record.body, document: convertDocument(document), deployedSha256: unknownDeployment };
-  return [{ ...record, body }];
+  return [{ ...record, body: { ...record.body, document: convertDocument(document) } }];
 };

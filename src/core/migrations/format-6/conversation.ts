@@ -1,7 +1,6 @@
 // The triage and the summary come from the answer of an investigation, whose prompts describe another reply format.
 
 import { defaultPromptTag, maxPromptLength } from '../../../contracts/config/llm.ts';
-import { unknownDeployment } from '../../../contracts/store/items.ts';
 import { deriveId } from '../../platform/store/hash.ts';
 import { type ConversionContext, convertBody, type Migration } from '../migration.ts';
 import earlierLines from './earlier-prompts.json' with { type: 'json' };
@@ -13,7 +12,6 @@ type Prompts = Record<Name, string>;
 interface Setting {
   tenant: string;
   name: string;
-  isDeployed?: true;
   document: Prompts & { tasks?: Record<string, unknown> };
 }
 
@@ -60,8 +58,7 @@ function convertTasks({ document }: Setting): object {
 function convertSetting(setting: Setting, context: ConversionContext): object {
   if (setting.name !== 'prompts' && setting.name !== 'llm') return setting;
   const document = setting.name === 'llm' ? convertTasks(setting) : convertPrompts(setting, context);
-  // The deployment's own document changes with this upgrade, which must not replace what a user has saved.
-  return { ...setting, document, ...(!setting.isDeployed && { deployedSha256: unknownDeployment }) };
+  return { ...setting, document };
 }
 
 /** An incident's reasoning has a copy of its triage, from which the summary is now derived. */

@@ -1,6 +1,7 @@
 import type { Migration } from '../migration.ts';
 import { migrateAlerts } from './alerts.ts';
 import { migrateConversations } from './conversation.ts';
+import { migrateDeployedSettings } from './deployed-settings.ts';
 import { migrateDiagnoses } from './diagnoses.ts';
 import { migrateFlapping } from './flapping.ts';
 import { migrateNews } from './news.ts';
@@ -19,6 +20,7 @@ export const fromFormat6: readonly Migration[] = [
   migrateFlapping,
   migratePrices,
   migrateConversations,
+  migrateDeployedSettings,
   migrateWorkflows,
   migrateStatusReasons,
   migrateNews,

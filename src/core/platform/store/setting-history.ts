@@ -85,13 +85,13 @@ export async function listVersions(
   const versions = await Promise.all(numbers.map((number) => loadVersion(ports, ref, number)));
   const items = versions.slice(0, limit).flatMap((item, index) => {
     if (item === undefined) return [];
-    const { version, by, at, isDeployed, restoredFrom } = item;
+    const { version, by, at, restoredFrom } = item;
     const previous = versions[index + 1];
     const changes =
       item.changes ??
       (previous &&
         describeChanges(normalizeDocument(ref.name, previous), normalizeDocument(ref.name, item), redactText));
-    return { version, by, at, isDeployed, restoredFrom, changes: changes ?? [] };
+    return { version, by, at, restoredFrom, changes: changes ?? [] };
   });
   return { items, cursor: first >= limit ? String(first - limit) : null };
 }

@@ -22,16 +22,12 @@ import { createItem, schemas } from './schemas.ts';
 export type StoredSetting<N extends SettingName> = {
   version: number;
   sha256: string;
-  deployedSha256?: string | undefined;
-  isDeployed?: true | undefined;
   document: { [key: string]: Json };
 } & ({ value: SettingValue<N>; problem?: undefined } | { value?: undefined; problem: MendgateError });
 
 /** Reads what is left of even a damaged record, so that it can be replaced. */
 const SavedFields = z.object({
   sha256: z.string().catch(''),
-  deployedSha256: z.string().optional().catch(undefined),
-  isDeployed: z.literal(true).optional().catch(undefined),
   document: z.record(z.string(), Json).optional().catch(undefined),
 });
 
@@ -62,7 +58,7 @@ export async function loadStoredSetting<N extends SettingName>(
 
 /** Builds the write and the audit entry that replace a setting with a valid document. */
 export function buildSettingVersion(
-  change: Pick<SettingVersion, 'tenant' | 'document' | 'deployedSha256' | 'restoredFrom' | 'at'> & {
+  change: Pick<SettingVersion, 'tenant' | 'document' | 'restoredFrom' | 'at'> & {
     name: SettingName;
   },
   previous: { version: number; sha256: string; value: unknown },
@@ -72,14 +68,7 @@ export function buildSettingVersion(
   const version = previous.version + 1;
   const sha256 = hashJson(document);
   const changes = describeChanges(previous.value, settingSchemas[name].parse(document), redactText);
-  const next: SettingVersion = {
-    ...change,
-    version,
-    sha256,
-    changes,
-    by: actor.id,
-    ...(actor.kind !== 'user' && { isDeployed: true }),
-  };
+  const next: SettingVersion = { ...change, version, sha256, changes, by: actor.id };
   return {
     output: { name, version, sha256 },
     writes: [createItem(schemas.setting, keys.setting(tenant, name, version), next)],

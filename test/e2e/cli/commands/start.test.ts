@@ -3,7 +3,6 @@ import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { dataFormat } from '../../../../src/shared/store/data-format.ts';
-import { writeFastConfig } from '../../../support/process/fast-config.ts';
 import { createTempDir, expectCliError, mendgate, spawnCli } from '../../../support/process/run-cli.ts';
 import { startServerProcess } from '../../../support/process/server-process.ts';
 
@@ -174,22 +173,6 @@ describe('with a running server', () => {
     await server.kill('SIGKILL');
     expectCliError(await runLocal('incidents'), 3, /no server is running/);
     expect((await runLocal('audit', 'verify')).code).toBe(0);
-  });
-
-  test('warns about a default document that differs from the saved version', async () => {
-    const [data, defaults] = [join(createTempDir(), 'data'), writeFastConfig()];
-    const first = await startServerProcess(data, ['--default-config', defaults]);
-    onTestFinished(async () => void (await first.kill('SIGKILL')));
-    await mendgate('--data', data, 'config', 'set', 'workflow', 'groupWaitSeconds=7');
-    expect((await mendgate('--data', data, 'config', 'set', 'recovery', join(defaults, 'recovery.json'))).code).toBe(0);
-    await first.kill('SIGTERM');
-
-    const second = await startServerProcess(data, ['--default-config', defaults]);
-    onTestFinished(async () => void (await second.kill('SIGKILL')));
-    await expect.poll(second.output).toContain('Ctrl+C');
-    await expect
-      .poll(() => second.output().match(/\w+\.json is not in force/g))
-      .toEqual(['workflow.json is not in force']);
   });
 
   test('prints only JSON with --log-format json, and no sign-in link', async () => {

@@ -138,6 +138,14 @@ test.each([
   expect(value.flapping).toEqual({ ...expected, quietSeconds: 600 });
 });
 
+test("a version that a server copied from its default file stays the deployment's, and lets nobody approve alone", async () => {
+  const copy = saved('workflow', { ...defaults.workflow, maxAttempts: 7, singleApprover: true });
+  const body = { ...copy.body, by: 'start', isDeployed: true, deployedSha256: 'a' };
+  const { store, settings } = await migrate(6, { ...copy, body });
+  expect((await settings.read(tenant, 'workflow')).value).toEqual({ ...defaults.workflow, maxAttempts: 7 });
+  expect((await store.get(copy))?.body.by).toBe('(deployment)');
+});
+
 test('a saved llm setting keeps only the prices that its owner changed or added', async () => {
   const own = {
     'gpt-4o': { input: 2, output: 10 },
