@@ -81,7 +81,7 @@ export const startCommand = defineCommand({
     new Option('--shutdown-timeout <seconds>', 'How long to wait for running jobs, and then for requests').default('5'),
     new Option(
       '--demo',
-      'Simulate an outage in the built-in demo cluster (default without a cluster, --config, --host, --aws-region or --docker)',
+      'Simulate an outage in the built-in demo cluster (default without a cluster, --config, --provision, --host, --aws-region or --docker)',
     ),
     new Option('--demo-reset', 'Reset the demo cluster and restart its outage'),
     new Option('--kubeconfig <file>', 'Path to the kubeconfig file'),
@@ -287,7 +287,8 @@ const isDeployed = ({ config, host }: StartOptions): boolean => config !== undef
 
 function shouldRunDemo(options: StartOptions, clusters: readonly LocalCluster[]): boolean {
   const hasTargets = clusters.length > 0 || options.awsRegion || options.docker || options.dockerExecutor;
-  const demo = options.demoReset ?? options.demo ?? !(hasTargets || isDeployed(options));
+  // A document can declare real channels, which the demo's outage would page.
+  const demo = options.demoReset ?? options.demo ?? !(hasTargets || options.provision || isDeployed(options));
   if (demo && (options.awsAction || options.dockerExecutor))
     throw new MendgateError(
       'InvalidInput',

@@ -175,6 +175,15 @@ describe('with a running server', () => {
     expect((await runLocal('audit', 'verify')).code).toBe(0);
   });
 
+  test("does not send the demo's outage to the channels of a configuration document", async () => {
+    const file = join(createTempDir(), 'configuration.yaml');
+    writeFileSync(file, '{}');
+    const server = await startServerProcess(join(createTempDir(), 'data'), ['--provision', file]);
+    onTestFinished(async () => void (await server.kill('SIGKILL')));
+    await expect.poll(server.output).toContain('Ctrl+C');
+    expect(server.output()).not.toContain('demo');
+  });
+
   test('prints only JSON with --log-format json, and no sign-in link', async () => {
     const server = await startServerProcess(join(createTempDir(), 'data'), ['--log-format', 'json']);
     onTestFinished(async () => void (await server.kill('SIGKILL')));
