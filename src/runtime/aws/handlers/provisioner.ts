@@ -49,15 +49,14 @@ export function createProvisionerHandler(
     const event = CustomResourceEvent.safeParse(raw).data;
     // An operator invokes the function after a secret has changed, or a problem has been corrected.
     if (event === undefined) return apply();
-    try {
-      // What the document has declared stays when the option is removed.
-      const result = event.RequestType === 'Delete' ? 'Nothing was removed.' : await apply();
-      await sendResponse(event, resourceId, { result });
-      return result;
-    } catch (error) {
+    // What the document has declared stays when the option is removed.
+    if (event.RequestType === 'Delete') return sendResponse(event, resourceId).then(() => 'Nothing was removed.');
+    const result = await apply().catch(async (error) => {
       await sendResponse(event, resourceId, { result: `NOT FULLY APPLIED: ${toMendgateError(error).message}` });
       throw error;
-    }
+    });
+    await sendResponse(event, resourceId, { result });
+    return result;
   });
 }
 
