@@ -5,6 +5,7 @@ import { connectionTester } from '../src/runtime/aws/ports/connection-tester.ts'
 import { credentialValues } from '../src/runtime/aws/ports/connectors.ts';
 import { store } from '../src/runtime/aws/ports/dynamodb.ts';
 import { evidenceSetup } from '../src/runtime/aws/ports/evidence-setup.ts';
+import { secretHasher } from '../src/runtime/aws/ports/secrets.ts';
 import { clock } from '../src/runtime/aws/ports/system.ts';
 
 /** Serves the routes that manage connections and evidence sources. It can write credentials, but not read them. */
@@ -13,5 +14,6 @@ export const handler = createRouteHandler([connectionHandlers, evidenceSourceHan
   store,
   connectionTester,
   evidenceSetup,
+  secretHasher,
   credentialWriter: credentialValues,
 });

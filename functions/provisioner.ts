@@ -3,7 +3,7 @@ import { credentialValues } from '../src/runtime/aws/ports/connectors.ts';
 import { initializingStore, settings } from '../src/runtime/aws/ports/dynamodb.ts';
 import { evidenceSetup } from '../src/runtime/aws/ports/evidence-setup.ts';
 import { git } from '../src/runtime/aws/ports/git.ts';
-import { secretWriter } from '../src/runtime/aws/ports/secrets.ts';
+import { secretHasher, secretWriter } from '../src/runtime/aws/ports/secrets.ts';
 import { clock, ids, inventory, site } from '../src/runtime/aws/ports/system.ts';
 
 /** Applies the stack's configuration document when a deployment changes it. */
@@ -15,6 +15,7 @@ export const handler = createProvisionerHandler({
   site,
   inventory,
   secretWriter,
+  secretHasher,
   credentialWriter: credentialValues,
   evidenceSetup,
   git,

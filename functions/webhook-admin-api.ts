@@ -3,7 +3,7 @@ import { createRouteHandler } from '../src/runtime/aws/handlers/http.ts';
 import { store } from '../src/runtime/aws/ports/dynamodb.ts';
 import { alerts } from '../src/runtime/aws/ports/messaging.ts';
 import { parser } from '../src/runtime/aws/ports/parser.ts';
-import { secretWriter } from '../src/runtime/aws/ports/secrets.ts';
+import { secretHasher, secretWriter } from '../src/runtime/aws/ports/secrets.ts';
 import { clock, ids, inventory } from '../src/runtime/aws/ports/system.ts';
 
 /** Serves the routes that manage webhooks and write their secrets. */
@@ -14,5 +14,6 @@ export const handler = createRouteHandler([webhookHandlers], {
   inventory,
   alerts,
   secretWriter,
+  secretHasher,
   parser,
 });

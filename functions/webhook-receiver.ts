@@ -3,7 +3,7 @@ import { createRouteHandler } from '../src/runtime/aws/handlers/http.ts';
 import { intakeStore } from '../src/runtime/aws/ports/dynamodb.ts';
 import { alerts, sns } from '../src/runtime/aws/ports/messaging.ts';
 import { parser } from '../src/runtime/aws/ports/parser.ts';
-import { secrets } from '../src/runtime/aws/ports/secrets.ts';
+import { secretHasher, secrets } from '../src/runtime/aws/ports/secrets.ts';
 import { clock, ids } from '../src/runtime/aws/ports/system.ts';
 
 /** Authenticates webhook deliveries and puts them on the alerts queue. */
@@ -13,6 +13,7 @@ export const handler = createRouteHandler([receiveWebhookHandlers], {
   store: intakeStore,
   alerts,
   secrets,
+  secretHasher,
   sns,
   parser,
 });

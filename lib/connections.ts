@@ -1,7 +1,7 @@
 import { ArnFormat, Aws, type Stack } from 'aws-cdk-lib';
 import { channelCredentialPrefix } from '../src/contracts/channels/channel.ts';
 import { getTargetRolePrefix } from '../src/contracts/connectors/connection.ts';
-import { credentialSecrets } from '../src/contracts/connectors/credential.ts';
+import { credentialSecrets, hashKeySecretName } from '../src/contracts/connectors/credential.ts';
 import { sourceCredentialPrefix } from '../src/contracts/diagnosis/evidence-sources.ts';
 import { probeSecretPrefix } from '../src/contracts/probes/schedule.ts';
 import type { DeployContext } from './context.ts';
@@ -20,6 +20,7 @@ export function getConnectionAccess(stack: Stack, secretsPrefix: string, context
       ChannelCredentials: secret(`${secretsPrefix}/${credentialSecrets.prefix}${tenant}/${channelCredentialPrefix}*`),
       SourceCredentials: secret(`${secretsPrefix}/${sourceCredentialPrefix}${tenant}/*`),
       CredentialStoreConfig: secret(`${secretsPrefix}/${credentialSecrets.storeConfig}-??????`),
+      HashKey: secret(`${secretsPrefix}/${hashKeySecretName}-??????`),
       ProbeSecrets: secret(`${secretsPrefix}/${probeSecretPrefix}*`),
       TaggedSecrets: secret('*'),
       TargetRoles: `arn:${Aws.PARTITION}:iam::*:role/${getTargetRolePrefix(tenant)}*`,

@@ -24,7 +24,7 @@ import { digestRecord, recordKey, recordOutput } from './option-record.ts';
 import { assetPaths } from './paths.ts';
 import { type MendgateProps, resolveProps } from './props.ts';
 import { Provisioning } from './provisioning.ts';
-import { DeploymentKey, KeyLock, LinkSigningKey, RedactionKey } from './storage/keys.ts';
+import { DeploymentKey, HashKey, KeyLock, LinkSigningKey, RedactionKey } from './storage/keys.ts';
 import { TableMigration } from './storage/migration.ts';
 import { createStorage, getStorageOutputs, type Storage } from './storage/storage.ts';
 import { attachToVpc } from './vpc.ts';
@@ -101,6 +101,7 @@ export class Mendgate extends Construct {
     const operator = new OperatorTopic(this, 'Operator', { key, email: context.operator });
     new RedactionKey(this, 'RedactionKey', { prefix: stack.stackName });
     new LinkSigningKey(this, 'LinkSigningKey', { prefix: stack.stackName });
+    const hashKey = new HashKey(this, 'HashKey', { prefix: stack.stackName });
     const { emailFrom: from, emailIdentity: identity } = context;
     const email =
       from === undefined || localStack
@@ -109,7 +110,7 @@ export class Mendgate extends Construct {
     this.addMonitoring(context, storage, { functions, stateMachines, gateway, topic: operator.topic });
     new KeyLock(this, 'KeyLock', { key, isOwn: props.key === undefined });
     // LocalStack's open source edition has no custom resources, so `npm run emulator` invokes their functions.
-    const deploymentOutputs = localStack ? {} : this.addCustomResources(context, functions);
+    const deploymentOutputs = localStack ? {} : this.addCustomResources(context, functions, hashKey);
 
     this.url = siteOutputs.Url;
     this.apiUrl = siteOutputs.ApiUrl;
@@ -172,11 +173,15 @@ export class Mendgate extends Construct {
   }
 
   /** Migrates the table, and then applies the configuration document, which needs the new format. Returns their outputs. */
-  private addCustomResources({ configuration: file }: DeployContext, functions: Functions): Record<string, string> {
+  private addCustomResources(
+    { configuration: file }: DeployContext,
+    functions: Functions,
+    hashKey: HashKey,
+  ): Record<string, string> {
     const migration = new TableMigration(this, 'Migration', { migrator: functions.get('migrator') });
     if (file === undefined) return {};
     const provisioning = new Provisioning(this, 'Provisioning', { provisioner: functions.get('provisioner'), file });
-    provisioning.node.addDependency(migration);
+    provisioning.node.addDependency(migration, hashKey);
     return { ConfigurationResult: provisioning.result };
   }
 

@@ -8,6 +8,7 @@ import { createDemoMonitor } from '../src/adapters/demo/monitor.ts';
 import { readDefaultConfig } from '../src/adapters/filesystem/default-config.ts';
 import { createAesEncryptor } from '../src/adapters/secrets/aes-encryptor.ts';
 import { createMemorySigner } from '../src/adapters/secrets/key-signer.ts';
+import { createSecretHasher } from '../src/adapters/secrets/secret-hasher.ts';
 import { openDatabase } from '../src/adapters/store/sqlite/database.ts';
 import { createSocketRegistry } from '../src/adapters/websocket/local.ts';
 import { alertSources } from '../src/contracts/alerts/sources.ts';
@@ -58,6 +59,7 @@ const { ports, worker } = composeServer({
   clusters: createLocalClusters(demo, []),
   connectedClusters: describeClusters(true, []),
   encryptor: createAesEncryptor(randomBytes(32)),
+  secretHasher: createSecretHasher(async () => 'key'),
   signer: createMemorySigner(),
   auditSigner: createMemorySigner(),
   secrets: { read: async () => [secret] },

@@ -87,6 +87,7 @@ const wildcardReasons: Readonly<Partial<Record<StackResource, string>>> = {
   CredentialValues: 'Credentials are created at run time under one prefix.',
   SourceCredentials: 'The credentials of evidence sources are created at run time under one prefix.',
   CredentialStoreConfig: 'Secrets Manager appends a random suffix to every ARN.',
+  HashKey: 'Secrets Manager appends a random suffix to every ARN.',
   TaggedSecrets: 'A condition limits access to the secrets that are tagged for this tenant.',
   TargetRoles: 'Connections name roles at run time. A role must have the prefix of this tenant and trust the function.',
   DomainSearch: 'With several tenants, indexes are created at run time under one prefix.',

@@ -3,6 +3,7 @@ import { CfnManagedPolicy, PolicyStatement, ServicePrincipal } from 'aws-cdk-lib
 import { type IKey, Key, KeySpec, KeyUsage } from 'aws-cdk-lib/aws-kms';
 import { Secret } from 'aws-cdk-lib/aws-secretsmanager';
 import { Construct } from 'constructs';
+import { hashKeySecretName } from '../../src/contracts/connectors/credential.ts';
 import { redactionSecretName } from '../../src/contracts/deployment/clusters.ts';
 import { linkSecretName } from '../../src/core/approvals/link.ts';
 import { locateDocs } from '../../src/runtime/local/docs.ts';
@@ -146,6 +147,24 @@ export class RedactionKey extends Construct {
     Validations.of(secret).acknowledge({
       id: 'AwsSolutions-SMG4',
       reason: 'The key grants no access, and rotating it can invalidate the preconditions of pending plans.',
+    });
+  }
+}
+
+/** The secret with which the hashes of other secrets in the table are keyed. */
+export class HashKey extends Construct {
+  constructor(scope: Construct, id: string, props: { prefix: string }) {
+    super(scope, id);
+    const secret = new Secret(this, 'Secret', {
+      secretName: `${props.prefix}/${hashKeySecretName}`,
+      description: `${Stack.of(this).stackName}: keys the hashes by which revoked secrets are recognized`,
+      generateSecretString: { passwordLength: 48, excludePunctuation: true },
+      // Every current secret keeps working without it.
+      removalPolicy: RemovalPolicy.DESTROY,
+    });
+    Validations.of(secret).acknowledge({
+      id: 'AwsSolutions-SMG4',
+      reason: 'The key grants no access, and rotating it makes Mendgate forget which secrets were revoked.',
     });
   }
 }

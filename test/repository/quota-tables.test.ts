@@ -32,7 +32,7 @@ test('the capacity table has each quota that the storm counts', () => {
 const uncounted: Record<string, PortName[]> = {
   'The storm does not use them': [
     ...(['uploads', 'probeJobs', 'reportFiles', 'reportReader', 'prober', 'evidence', 'evidenceSetup'] as const),
-    ...(['connectors', 'connectionTester', 'credentialWriter', 'secretWriter', 'renderer'] as const),
+    ...(['connectors', 'connectionTester', 'credentialWriter', 'secretWriter', 'secretHasher', 'renderer'] as const),
     ...(['channels', 'websockets', 'embedder'] as const),
   ],
   'They count as requests of the store, or as invocations': ['settings', 'checkJobs'],

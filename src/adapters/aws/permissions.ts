@@ -37,6 +37,7 @@ export type ResourceName =
   | 'CredentialValues'
   | 'SourceCredentials'
   | 'CredentialStoreConfig'
+  | 'HashKey'
   | 'TaggedSecrets'
   | 'TargetRoles'
   | 'ConnectionTester'
@@ -194,6 +195,7 @@ export const portPermissions: Readonly<Record<PortName, readonly IamPermission[]
   site: [],
   models: [],
   secretWriter: secretWriterPermissions,
+  secretHasher: [{ actions: ['secretsmanager:GetSecretValue'], resource: 'HashKey' }],
   connectors: [
     { actions: ['secretsmanager:GetSecretValue'], resource: 'CredentialValues' },
     { actions: ['secretsmanager:GetSecretValue'], resource: 'CredentialStoreConfig' },

@@ -27,11 +27,11 @@ export const Webhook = z.strictObject({
   ]),
   secret: z.string(),
   /**
-   * Set once a secret was revoked: only secrets with these SHA-256 hashes are valid, newest first. Secrets are cached,
-   * but this record is read for every request.
+   * Set once a secret was revoked: only secrets with these hashes are valid, newest first. Secrets are cached, but this
+   * record is read for every request. A generated secret has its SHA-256, and one that a user chose has a keyed hash.
    */
   secretHashes: z.array(z.string()).max(2).optional(),
-  /** The SHA-256 hashes of its latest secrets, newest first. Those that `secretHashes` lacks cannot be set again. */
+  /** The hashes of its latest secrets, newest first. Those that `secretHashes` lacks cannot be set again. */
   issuedHashes: z.array(z.string()).max(maxIssuedSecrets).optional(),
   /** Either one rejects all requests. A removed webhook keeps its record, because its incidents refer to it. */
   status: z.enum(['disabled', 'removed']).optional(),

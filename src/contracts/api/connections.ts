@@ -1,11 +1,11 @@
 import { ConnectionList, ConnectionSpec, ConnectionTest, NamedConnection } from '../connectors/connection.ts';
-import { Credential, CredentialList, PutCredentialRequest } from '../connectors/credential.ts';
+import { Credential, CredentialList, PutCredentialRequest, StoreSecretQuery } from '../connectors/credential.ts';
 import { defineRoutes } from './routes/route.ts';
 
 /** Routes for named connections and their credentials. */
 export const connectionRoutes = defineRoutes(
   'connections',
-  ['clock', 'store', 'credentialWriter', 'connectionTester'],
+  ['clock', 'store', 'credentialWriter', 'secretHasher', 'connectionTester'],
   {
     'list-connections': {
       endpoint: 'GET /api/v1/connections',
@@ -66,6 +66,7 @@ export const connectionRoutes = defineRoutes(
       endpoint: 'PUT /api/v1/credentials/:credential',
       summary: 'Create or replace a credential',
       access: { role: 'owner' },
+      query: StoreSecretQuery,
       body: PutCredentialRequest,
       ifMatch: 'optional',
       etag: true,

@@ -1,14 +1,17 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import { ConnectionTest } from '../connectors/connection.ts';
+import { StoreSecretQuery } from '../connectors/credential.ts';
 import { EvidenceSourceType, PutEvidenceSourceRequest, StoredSource } from '../diagnosis/evidence-sources.ts';
 import { defineRoutes } from './routes/route.ts';
 
 const EvidenceSourceList = z.strictObject({ items: z.array(StoredSource), types: z.array(EvidenceSourceType) });
 nameSchema({ EvidenceSourceList }, "The tenant's stored evidence sources, and the types that can be added.");
 
+const ports = ['clock', 'store', 'evidenceSetup', 'secretHasher'] as const;
+
 /** Routes for stored evidence sources. */
-export const evidenceSourceRoutes = defineRoutes('evidence-sources', ['clock', 'store', 'evidenceSetup'], {
+export const evidenceSourceRoutes = defineRoutes('evidence-sources', ports, {
   'list-evidence-sources': {
     endpoint: 'GET /api/v1/evidence-sources',
     summary: 'List evidence sources, without their credentials',
@@ -27,6 +30,7 @@ export const evidenceSourceRoutes = defineRoutes('evidence-sources', ['clock', '
     endpoint: 'PUT /api/v1/evidence-sources/:source',
     summary: 'Create or replace an evidence source',
     access: { role: 'owner' },
+    query: StoreSecretQuery,
     body: PutEvidenceSourceRequest,
     ifMatch: 'optional',
     etag: true,

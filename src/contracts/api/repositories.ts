@@ -1,9 +1,12 @@
 import { ConnectionTest } from '../connectors/connection.ts';
+import { StoreSecretQuery } from '../connectors/credential.ts';
 import { ConnectRepositoryRequest, Repository, RepositoryList } from '../gitops/repository.ts';
 import { defineRoutes } from './routes/route.ts';
 
+const ports = ['clock', 'store', 'secretWriter', 'secretHasher', 'git'] as const;
+
 /** Routes for connecting Git repositories. */
-export const repositoryRoutes = defineRoutes('repositories', ['clock', 'store', 'secretWriter', 'git'], {
+export const repositoryRoutes = defineRoutes('repositories', ports, {
   'list-repositories': {
     endpoint: 'GET /api/v1/repositories',
     summary: 'List connected Git repositories',
@@ -23,6 +26,7 @@ export const repositoryRoutes = defineRoutes('repositories', ['clock', 'store', 
     summary: 'Connect a Git repository for pull requests or for reading, or change its settings',
     description: 'Checks that each token has access, and that the one for reading cannot write. No token is returned.',
     access: { role: 'owner' },
+    query: StoreSecretQuery,
     body: ConnectRepositoryRequest,
     idempotency: 'response',
     ifMatch: 'optional',

@@ -112,7 +112,7 @@ nameSchema({ TestWebhookRequest }, 'An optional payload to test a webhook with.'
 /** The route that monitoring systems send alerts to. */
 export const receiveWebhookRoutes = defineRoutes(
   'receive-webhook',
-  ['clock', 'ids', 'store', 'alerts', 'secrets', 'sns', 'parser'],
+  ['clock', 'ids', 'store', 'alerts', 'secrets', 'secretHasher', 'sns', 'parser'],
   {
     'receive-webhook': {
       endpoint: 'POST /webhooks/:source/:webhook',
@@ -161,7 +161,7 @@ export const deadLetterRoutes = defineRoutes('dead-letters', ['clock', 'ids', 's
 /** Routes for managing webhooks. */
 export const webhookRoutes = defineRoutes(
   'webhooks',
-  ['clock', 'ids', 'store', 'inventory', 'alerts', 'secretWriter', 'parser'],
+  ['clock', 'ids', 'store', 'inventory', 'alerts', 'secretWriter', 'secretHasher', 'parser'],
   {
     'list-webhooks': {
       endpoint: 'GET /api/v1/webhooks',

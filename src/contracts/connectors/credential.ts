@@ -10,6 +10,16 @@ export const Name = z.string().regex(/^[a-z0-9][a-z0-9_-]{0,62}$/, 'must be 1 to
 export const tenantTag = 'mendgate-tenant';
 /** On AWS, the prefix of the values that Mendgate stores, and the secret that configures the external stores. */
 export const credentialSecrets = { prefix: 'credentials/', storeConfig: 'credential-stores' } as const;
+/** On AWS, the secret that has the key with which other secrets are hashed. */
+export const hashKeySecretName = 'hash-key';
+
+/** The query of a request that stores a secret. */
+export const StoreSecretQuery = z.strictObject({
+  refuseRevoked: z
+    .enum(['true', 'false'])
+    .optional()
+    .describe('Whether to refuse a secret that an owner has removed from this entry or has replaced.'),
+});
 
 const Text = z.string().min(1).max(16_384);
 const SlackToken = Text.regex(/^x[\w.-]+$/, 'must be a Slack token, such as xoxb-...');

@@ -413,6 +413,9 @@ export const RetentionDeferral = z.strictObject({
 export const RestoreRecord = z.strictObject({ tenant: z.string(), backupAt: Instant, at: Instant });
 export type RestoreRecord = z.infer<typeof RestoreRecord>;
 
+/** The keyed hashes of an entry's secret, and of those that owners have removed or replaced, newest first. */
+export const SecretHistory = z.strictObject({ current: z.string().optional(), revoked: z.array(z.string()) });
+
 const Digests = z.record(z.string(), z.string());
 
 /** What an earlier release stored: the SHA-256 of each entry of its provisioning file, by name. */

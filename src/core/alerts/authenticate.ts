@@ -12,15 +12,30 @@ import { hasValidSignature } from './signatures.ts';
  * @throws MendgateError `Unauthorized` for an expired signature.
  */
 export async function verifyWebhookSecret(
-  { secrets, clock }: Pick<Ports, 'secrets' | 'clock'>,
+  ports: Pick<Ports, 'secrets' | 'secretHasher' | 'clock'>,
   webhook: Webhook,
   request: { headers: Record<string, string | undefined>; query: Record<string, string>; body: Uint8Array },
 ): Promise<boolean> {
-  const isAdmitted = (secret: string) => webhook.secretHashes?.includes(hash('sha256', secret)) ?? true;
-  const validSecrets = (await secrets.read(webhook.secret)).filter(isAdmitted);
+  const { clock } = ports;
+  const validSecrets = await readValidSecrets(ports, webhook);
   return webhook.auth.kind === 'signature'
     ? hasValidSignature(webhook.source, request, validSecrets, clock.now(), clock.readHostTime?.())
     : isWebhookAuthenticated(webhook, request.headers, validSecrets, request.query);
+}
+
+async function readValidSecrets(
+  { secrets, secretHasher }: Pick<Ports, 'secrets' | 'secretHasher'>,
+  { secret: name, secretHashes }: Webhook,
+): Promise<string[]> {
+  const stored = await secrets.read(name);
+  if (secretHashes === undefined) return stored;
+  const keyIds = secretHashes.flatMap((text) => /^\w+\./.exec(text)?.[0] ?? []);
+  const keyed = keyIds.length === 0 ? [] : await Promise.all(stored.map((secret) => secretHasher.hash(secret, name)));
+  // A table that was restored into a new stack has hashes under another key. Its current secret must keep working.
+  if (keyIds.length > 0 && !keyIds.some((id) => keyed[0]?.startsWith(id))) return stored.slice(0, 1);
+  return stored.filter((secret, index) =>
+    secretHashes.some((text) => text === keyed[index] || text === hash('sha256', secret)),
+  );
 }
 
 /**

@@ -32,6 +32,9 @@ export const hasBuiltIns = ({ site, tenant }: Installation): boolean =>
 /** Takes the place of a variable's name for a secret that is stored. No route returns its value. */
 export const storedSecret = '(secret)';
 
+/** The query with which an entry's secret is stored, because a document must not restore revoked access. */
+export const secretQuery = { refuseRevoked: 'true' } as const;
+
 /** An entry as the server has it, with every default filled in. */
 export interface Stored<Fields> {
   entry: Fields;

@@ -9,14 +9,13 @@ import {
 import { ownerUserId } from '../../contracts/tenancy/tenant.ts';
 import { hasBuiltIns, type Installation, type State } from '../configuration/section.ts';
 import { getSection } from '../configuration/sections/registry.ts';
-import type { DeployedSecrets } from './digests.ts';
 
 /** What is known of an installation before it is deployed. */
 export interface Deployment extends Pick<Installation, 'tenant' | 'now' | 'evidenceSetup'> {
   mode: Installation['site']['mode'];
   defaults: DefaultConfig;
-  /** The values of the others are not checked. */
-  secrets: DeployedSecrets;
+  /** The known secrets, by variable. The values of the others are not checked. */
+  secrets: ReadonlyMap<string, string>;
 }
 
 /** Whether an entry of these is valid depends on the connected clusters or on the time. */
@@ -45,7 +44,7 @@ export async function checkEntries(document: Configuration, deployment: Deployme
       };
       const entry = complete?.(declared, context) ?? declared;
       const references = listEntrySecrets({ section, name }, entry);
-      const secrets = Object.fromEntries(references.map(({ key, variable }) => [key, values.get(variable)?.value]));
+      const secrets = Object.fromEntries(references.map(({ key, variable }) => [key, values.get(variable)]));
       const stored = { ...context.stored, entry };
       const found = await Array.fromAsync(check?.(entry, { ...context, stored, secrets, result: noEntries }) ?? []);
       for (const problem of [...(checkDeclared?.(declared, context) ?? []), ...found])

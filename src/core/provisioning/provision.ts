@@ -21,7 +21,7 @@ import { convertEarlierRecord, type DeployedSecrets, digestEntries, toEntryKey }
 export type ProvisioningPorts = Pick<Ports, (typeof provisioningPorts)[number]>;
 
 /** A deployment's document, with the secrets that it names. */
-export interface DeployedConfiguration {
+interface DeployedConfiguration {
   file: ConfigurationFile;
   secrets: DeployedSecrets;
 }

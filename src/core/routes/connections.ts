@@ -54,7 +54,7 @@ export const connectionHandlers = defineHandlers('connections', {
   },
   'put-credential': async (ports, request) => {
     const change = parseChange(request, 'credential', 'InvalidInput');
-    await putCredential(ports, change, request.body);
+    await putCredential(ports, { ...change, refuseRevoked: request.query.refuseRevoked === 'true' }, request.body);
     return okWithEtag(await requireCredential(ports.store, change.tenant, change.name));
   },
   'delete-credential': async (ports, request) =>

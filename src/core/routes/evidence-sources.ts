@@ -21,7 +21,7 @@ export const evidenceSourceHandlers = defineHandlers('evidence-sources', {
   },
   'put-evidence-source': async (ports, request) => {
     const change = parseChange(request, 'source', 'InvalidInput');
-    await putStoredSource(ports, change, request.body);
+    await putStoredSource(ports, { ...change, refuseRevoked: request.query.refuseRevoked === 'true' }, request.body);
     return okWithEtag(await requireStoredSource(ports.store, change.tenant, change.name));
   },
   'delete-evidence-source': async (ports, request) =>

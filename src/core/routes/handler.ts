@@ -71,7 +71,8 @@ async function runIdempotently(
   const id = deriveId('once', user.id, key);
   const recordKey = keys.idempotency(tenant, id);
   const now = ports.clock.now();
-  const requestDigest = hashJson([route.id, request.params, request.query, sha256Hex(request.body)]);
+  // A body can have a secret. The key is not stored, so the digest cannot confirm a guess.
+  const requestDigest = hashJson([key, route.id, request.params, request.query, sha256Hex(request.body)]);
   const existing = await loadItem(ports.store, schemas.idempotency, recordKey);
   if (existing !== undefined && existing.value.until > now) return replayResponse(existing.value, requestDigest, now);
 

@@ -12,8 +12,9 @@ export const repositoryHandlers = defineHandlers('repositories', {
   'list-repositories': async ({ store }, { user }) => ok({ items: await listRepositories(store, user.tenant) }),
   'get-repository': async ({ store }, { user, params }) =>
     okWithEtag(await requireRepository(store, user.tenant, params.repository)),
-  'connect-repository': async (ports, { user, params, body, precondition }) => {
-    await connectRepository(ports, user, params.repository, body, precondition);
+  'connect-repository': async (ports, { user, params, query, body, precondition }) => {
+    const refuseRevoked = query.refuseRevoked === 'true';
+    await connectRepository(ports, user, params.repository, body, { precondition, refuseRevoked });
     return okWithEtag(await requireRepository(ports.store, user.tenant, params.repository));
   },
   'disconnect-repository': async (ports, { user, params, precondition }) =>

@@ -81,6 +81,7 @@ export interface ServerDependencies {
   auditSigner: Signer;
   secrets: Secrets;
   secretWriter: SecretWriter;
+  secretHasher: Ports['secretHasher'];
   /** Defaults to Amazon SNS. */
   topics?: SnsVerifier;
   /** Defaults to an index in memory. */
@@ -204,6 +205,7 @@ export function composeServer(dependencies: ServerDependencies): ServerComponent
     auditSigner: dependencies.auditSigner,
     site: dependencies.site,
     secretWriter: dependencies.secretWriter,
+    secretHasher: dependencies.secretHasher,
     websockets: dependencies.websockets,
     // Local mode has no external audit sink. A copy on the same disk would add no tamper protection.
     audit: { append: async () => undefined },

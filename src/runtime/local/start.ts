@@ -11,6 +11,7 @@ import { createFileSecrets } from '../../adapters/filesystem/secrets.ts';
 import { createFileUploadStore } from '../../adapters/filesystem/upload-store.ts';
 import { createAesEncryptor } from '../../adapters/secrets/aes-encryptor.ts';
 import { createKeyFileSigner } from '../../adapters/secrets/key-signer.ts';
+import { createSecretHasher } from '../../adapters/secrets/secret-hasher.ts';
 import { systemClock } from '../../adapters/shared/system-clock.ts';
 import { type Database, openDatabase } from '../../adapters/store/sqlite/database.ts';
 import { createSqliteKnowledgeIndex } from '../../adapters/store/sqlite/knowledge-index.ts';
@@ -236,6 +237,7 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
       embedder: searchModels.embedder,
       reranker: searchModels.reranker,
       encryptor: createAesEncryptor(directory.encryptionKey),
+      secretHasher: createSecretHasher(async () => directory.encryptionKey),
       signer: createKeyFileSigner(directory.approvalKeyPath),
       auditSigner: createKeyFileSigner(directory.auditKeyPath),
       secrets,

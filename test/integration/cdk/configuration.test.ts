@@ -12,7 +12,7 @@ function synthesize(text: string) {
   return synthesizeStack({ configuration });
 }
 
-test('only the provisioner gets the document, after the migration, and no permission depends on it', () => {
+test('only the provisioner gets the document, after the migration and its key, and no permission depends on it', () => {
   const text = 'users:\n  ada: { role: owner, email: ada@example.com }\n';
   const result = synthesize(text);
   const { template } = result;
@@ -23,7 +23,7 @@ test('only the provisioner gets the document, after the migration, and no permis
   expect(JSON.stringify(template)).not.toContain('ada@example.com');
   const [[migration] = []] = findResources(template, 'Custom::DataFormat');
   expect(findResources(template, 'Custom::Configuration')).toMatchObject([
-    [expect.any(String), { DependsOn: [migration] }],
+    [expect.any(String), { DependsOn: [expect.stringMatching(/^HashKey/), migration] }],
   ]);
   expect(listStatements(template)).toEqual(listStatements(synthesizeStack().template));
 });

@@ -422,6 +422,7 @@ describe('email', () => {
         Name: 'mendgate/links',
         GenerateSecretString: { ExcludePunctuation: true, PasswordLength: 48 },
       }),
+      expect.objectContaining({ Name: 'mendgate/hash-key' }),
     ]);
   });
 

@@ -196,6 +196,34 @@ test('a file restores no access that an owner has revoked', async () => {
   expect(await isAccepted(sampleSecrets.ALERTS_SECRET)).toBe(false);
 });
 
+test('a file stores no token that an owner has removed or replaced, until an owner stores it again', async () => {
+  const { api, apply, change } = await startInstallation();
+  const sample = await createSample();
+  await change(sample);
+  const pager = { credential: 'channel-ledger-pager' };
+  const storeKey = (value: string) => api.call('put-credential', { params: pager, body: { type: 'token', value } });
+  await storeKey('the-key-after-the-leak');
+  await api.call('delete-evidence-source', { params: { source: 'ledger-metrics' } });
+  await api.call('delete-channel', { params: { channel: 'ledger-chat' } });
+  await api.call('delete-credential', { params: { credential: 'channel-ledger-chat' } });
+  const params = { repository: 'ledger' };
+  const { provider, url } = await api.call('get-repository', { params });
+  await api.call('connect-repository', { params, body: { provider, url, reading: null } });
+  const listRefused = async () => {
+    const { stderr } = await apply(sample, '--yes', '--update-secret', 'PAGER_KEY');
+    return [...stderr.matchAll(/(\S+): an owner has removed or replaced this secret/g)].map(([, entry]) => entry);
+  };
+  const others = ['channels.ledger-chat', 'evidenceSources.ledger-metrics', 'repositories.ledger'];
+  expect(await listRefused()).toEqual(['channels.ledger-pager', ...others]);
+  expect((await api.call('get-repository', { params })).reading).toBeUndefined();
+
+  await storeKey(sampleSecrets.PAGER_KEY);
+  await api.call('disconnect-repository', { params });
+  expect(await listRefused()).toEqual(others);
+  vi.stubEnv('METRICS_TOKEN', 'a-new-token-of-the-metrics');
+  expect(await listRefused()).toEqual(['channels.ledger-chat', 'repositories.ledger']);
+});
+
 test('a webhook keeps its limit and mapping until the file removes them, and changes its endpoint in place', async () => {
   const { server, api, apply, change, isAccepted } = await startInstallation();
   const declare = (keys: string) => `webhooks: {alerts: {${keys}}}`;

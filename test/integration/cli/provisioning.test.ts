@@ -1,5 +1,5 @@
 // @module-tag slow
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
@@ -7,7 +7,7 @@ import { getDataLayout } from '../../../src/adapters/filesystem/layout.ts';
 import { openDatabase } from '../../../src/adapters/store/sqlite/database.ts';
 import { createSqliteStore } from '../../../src/adapters/store/sqlite/store.ts';
 import { type ApiClient, createApiClient } from '../../../src/cli/client/api-client.ts';
-import { hashJson } from '../../../src/core/platform/store/hash.ts';
+import { hashJson, sha256Hex } from '../../../src/core/platform/store/hash.ts';
 import { keys } from '../../../src/core/platform/store/keys.ts';
 import { loadItem } from '../../../src/core/platform/store/read.ts';
 import { schemas, upsertItem } from '../../../src/core/platform/store/schemas.ts';
@@ -136,6 +136,43 @@ test('a new secret undoes no change of an owner, and a changed channel gets its 
     expect((await api.call('get-webhook', { params: { webhook: 'generic' } })).cluster).toBe('edge');
   });
   expect(errors).toEqual([]);
+});
+
+test('the database cannot confirm a guess of a secret', async () => {
+  const [first, second] = [createTempDir(), createTempDir()];
+  const rotated = { TOKEN: 'the-second-token-of-alertmanager', KEY: 'another-key' };
+  const readRecords = async (data: string) => {
+    for (const variables of [env, rotated]) await withServer(toOptions(data, declared, variables));
+    const file = readFileSync(getDataLayout(data).database, 'latin1');
+    for (const secret of [env.TOKEN, env.KEY, rotated.TOKEN, rotated.KEY])
+      expect(file.includes(sha256Hex(secret)), secret).toBe(false);
+    const database = openDatabase(getDataLayout(data).database);
+    const store = createSqliteStore(database);
+    const items = await Promise.all([keys.provisioned('default'), keys.webhook('alerts')].map((key) => store.get(key)));
+    database.close();
+    return JSON.stringify(items).match(/[0-9a-f]{64}/g) ?? [];
+  };
+  // The hashes depend on a key that is not in the database.
+  const [some, others] = [await readRecords(first), await readRecords(second)];
+  expect(some).not.toEqual([]);
+  expect(new Set(some).intersection(new Set(others)).size).toBe(0);
+});
+
+test('a deployment can return to its earlier token, but not to one that an owner has deleted', async () => {
+  const data = createTempDir();
+  const declare = (url: string) => ({
+    evidenceSources: { metrics: { config: { type: 'prometheus', url }, credentialEnv: 'KEY' } },
+  });
+  const deploy = (KEY: string, use?: (api: ApiClient) => Promise<void>, url = 'https://a.example.com') =>
+    withServer(toOptions(data, declare(url), { KEY }), use);
+  const remove = async (api: ApiClient) =>
+    void (await api.call('delete-evidence-source', { params: { source: 'metrics' } }));
+  expect([await deploy('first'), await deploy('mistyped'), await deploy('first', remove)].flat()).toEqual([]);
+  const expectNone = async (api: ApiClient) => expect((await api.call('list-evidence-sources')).items).toEqual([]);
+  expect(await deploy('first', expectNone, 'https://b.example.com')).toEqual([
+    expect.stringMatching(/evidenceSources\.metrics: .*an owner has removed or replaced this secret/i),
+  ]);
+  expect(await deploy('second', undefined, 'https://b.example.com')).toEqual([]);
 });
 
 test('what an earlier release has provisioned is not applied again, and is removed with its declaration', async () => {

@@ -2,6 +2,7 @@ import { openDemoCluster, type Scenario, scenarios } from '../../../src/adapters
 import { resolveScenario } from '../../../src/adapters/demo/scenarios.ts';
 import { readDefaultConfig } from '../../../src/adapters/filesystem/default-config.ts';
 import { createAesEncryptor } from '../../../src/adapters/secrets/aes-encryptor.ts';
+import { createSecretHasher } from '../../../src/adapters/secrets/secret-hasher.ts';
 import { openDatabase } from '../../../src/adapters/store/sqlite/database.ts';
 import { createSqliteStore } from '../../../src/adapters/store/sqlite/store.ts';
 import type { User } from '../../../src/contracts/auth/user.ts';
@@ -220,6 +221,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
         },
       },
       encryptor: createAesEncryptor(new Uint8Array(32).fill(7)),
+      secretHasher: createSecretHasher(async () => 'key'),
       signer,
       auditSigner,
       secrets,

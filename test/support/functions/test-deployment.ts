@@ -8,6 +8,7 @@ import { gitHosts } from '../../../src/adapters/git/hosts.ts';
 import { inlineParser } from '../../../src/adapters/parser/parser.ts';
 import { openPrograms } from '../../../src/adapters/renderer/programs.ts';
 import { createRenderer } from '../../../src/adapters/renderer/renderer.ts';
+import { createSecretHasher } from '../../../src/adapters/secrets/secret-hasher.ts';
 import { createDynamoAuditTrail } from '../../../src/adapters/store/dynamodb/audit-table.ts';
 import { createDynamoStore } from '../../../src/adapters/store/dynamodb/store.ts';
 import { initializeTable } from '../../../src/adapters/store/dynamodb/table-format.ts';
@@ -108,6 +109,7 @@ export async function createTestDeployment() {
         void secretVersions.set(name, [value, ...(secretVersions.get(name) ?? [])].slice(0, 2)),
       remove: async (name: string) => void secretVersions.delete(name),
     }),
+    secretHasher: () => createSecretHasher(async () => 'key'),
     site: () => ({
       getConfig: () => ({
         mode: 'aws' as const,

@@ -9,6 +9,7 @@ import {
 } from '../../../src/adapters/demo/index.ts';
 import { readDefaultConfig } from '../../../src/adapters/filesystem/default-config.ts';
 import { createAesEncryptor } from '../../../src/adapters/secrets/aes-encryptor.ts';
+import { createSecretHasher } from '../../../src/adapters/secrets/secret-hasher.ts';
 import { type Database, openDatabase } from '../../../src/adapters/store/sqlite/database.ts';
 import { createSocketRegistry, type SocketRegistry } from '../../../src/adapters/websocket/local.ts';
 import type { Role } from '../../../src/contracts/auth/user.ts';
@@ -143,6 +144,7 @@ export async function createTestServer(options: TestServerOptions = {}): Promise
     clusters: createLocalClusters(demo, []),
     connectedClusters: describeClusters(true, []),
     encryptor: createAesEncryptor(new Uint8Array(32).fill(7)),
+    secretHasher: createSecretHasher(async () => 'key'),
     signer,
     auditSigner,
     secrets: { read: async (name) => secretValues.get(name) ?? [webhookSecret] },

@@ -12,6 +12,7 @@ import {
   type SecretValues,
   type Section,
   type State,
+  secretQuery,
   storedSecret,
 } from '../section.ts';
 
@@ -68,7 +69,7 @@ export const credentials: Section<CredentialEntry> = {
   },
   async put(entry, { client, name, precondition, secrets }) {
     const body = toRequest(entry, secrets);
-    await client.call('put-credential', { params: { credential: name }, body, ...precondition });
+    await client.call('put-credential', { params: { credential: name }, query: secretQuery, body, ...precondition });
   },
   remove: ({ client, name }) => client.call('delete-credential', { params: { credential: name } }),
 };

@@ -4,7 +4,15 @@ import { PutEvidenceSourceRequest } from '../../../contracts/diagnosis/evidence-
 import { ConnectRepositoryRequest, everyProject, identifyRepository } from '../../../contracts/gitops/repository.ts';
 import { parseFields } from '../../../shared/configuration/parse.ts';
 import { assertValidRepository, normalizeRepositoryUrl } from '../../planning/gitops/repositories.ts';
-import { findRefusal, readEach, referToEach, type SecretValues, type Section, storedSecret } from '../section.ts';
+import {
+  findRefusal,
+  readEach,
+  referToEach,
+  type SecretValues,
+  type Section,
+  secretQuery,
+  storedSecret,
+} from '../section.ts';
 
 type SourceEntry = Entry<'evidenceSources'>;
 
@@ -45,7 +53,7 @@ export const evidenceSources: Section<SourceEntry> = {
   },
   async put({ credentialEnv, ...entry }, { client, name, precondition, secrets }) {
     const body = { ...entry, credential: credentialEnv === undefined ? null : secrets.credentialEnv };
-    await client.call('put-evidence-source', { params: { source: name }, body, ...precondition });
+    await client.call('put-evidence-source', { params: { source: name }, query: secretQuery, body, ...precondition });
   },
   remove: ({ client, name }) => client.call('delete-evidence-source', { params: { source: name } }),
 };
@@ -90,7 +98,12 @@ export const repositories: Section<Entry<'repositories'>> = {
       token: tokenEnv === undefined ? null : secrets.tokenEnv,
       reading: reading ? { ...reading, token: secrets.readTokenEnv } : null,
     };
-    await client.call('connect-repository', { params: { repository: name }, body, ...precondition });
+    await client.call('connect-repository', {
+      params: { repository: name },
+      query: secretQuery,
+      body,
+      ...precondition,
+    });
   },
   remove: ({ client, name }) => client.call('disconnect-repository', { params: { repository: name } }),
 };

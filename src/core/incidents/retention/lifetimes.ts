@@ -144,6 +144,7 @@ export const lifetimes: Readonly<Record<keyof typeof schemas, Lifetime>> = {
   autonomyDecision: { kept: 'there is one for each strategy whose autonomy a user has granted or revoked' },
   dailyTotals: { kept: 'analytics need it: one of counts for each day' },
   grantEnd: { kept: 'there is one for each grant of autonomy that a failure has ended' },
+  secretHistory: { kept: 'it keeps a file from storing the revoked secret of a deleted entry again' },
   selfTest: { kept: 'there is one small record for each self-test of a deployment' },
   provisioned: single('deployment'),
   tenants: single('deployment'),

@@ -15,10 +15,11 @@ import {
 } from '../../../contracts/gitops/repository.ts';
 import { tenantLogId } from '../../../contracts/incidents/audit-log.ts';
 import { describeUses } from '../../../views/gitops/repository.ts';
+import { recordSecret, type SecretAuthor } from '../../platform/access/revoked-secrets.ts';
 import { assertProjects } from '../../platform/access/tenancy/projects.ts';
 import type { GitRepository } from '../../platform/ports/git.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
-import type { Store } from '../../platform/ports/storage.ts';
+import type { Store, Write } from '../../platform/ports/storage.ts';
 import { commit } from '../../platform/store/commit.ts';
 import { hashJson } from '../../platform/store/hash.ts';
 import { keys, prefixes } from '../../platform/store/keys.ts';
@@ -29,7 +30,7 @@ import { resolvePath } from './sources/checkout.ts';
 
 const maxTestedMappings = 20;
 
-type AdminPorts = Pick<Ports, 'store' | 'clock' | 'secretWriter' | 'git'>;
+type AdminPorts = Pick<Ports, 'store' | 'clock' | 'secretWriter' | 'secretHasher' | 'git'>;
 type Caller = Pick<User, 'id' | 'tenant' | 'roles' | 'projects'>;
 type ReadPorts = Pick<Ports, 'secrets' | 'git'>;
 
@@ -116,7 +117,7 @@ export async function connectRepository(
   caller: Caller,
   id: string,
   request: ConnectRepositoryRequest,
-  precondition?: Precondition,
+  { precondition, refuseRevoked }: { precondition?: Precondition; refuseRevoked?: boolean } = {},
 ): Promise<Repository> {
   const { store, clock } = ports;
   const { tenant } = caller;
@@ -141,11 +142,16 @@ export async function connectRepository(
     const token = getToken(request, use);
     return token ? { use, token } : [];
   });
+  const dropped = listUses(earlier).filter((use) => !listUses(wanted).includes(use));
+  const changes = [...tokens, ...dropped.map((use) => ({ use }))];
+  const buildHistory = () => recordTokens(ports, { by: caller, refuseRevoked }, identity, changes);
+  // A refused token must be neither sent nor stored.
+  await buildHistory();
   for (const { use, token } of tokens) await checkAccess(await ports.git.open(wanted, token), url, use);
   // The checks can take seconds, and a stale request must not replace a token.
   await loadExpected();
   for (const { use, token } of tokens) await ports.secretWriter.put(getSecretName(wanted, use), token);
-  for (const use of listUses(earlier)) if (!listUses(wanted).includes(use)) await eraseToken(ports, wanted, use);
+  for (const use of dropped) await eraseToken(ports, wanted, use);
   let repository = wanted;
   await commit(store, { tenant, incident: tenantLogId }, async () => {
     const stored = await loadExpected();
@@ -154,7 +160,7 @@ export async function connectRepository(
     const actor = { kind: 'user', id: caller.id } as const;
     return {
       output: null,
-      writes: [upsertItem(schemas.repository, key, stored, repository)],
+      writes: [upsertItem(schemas.repository, key, stored, repository), ...(await buildHistory())],
       log: [{ at: clock.now(), actor, event: 'repository_connected', subject: id, detail }],
     };
   });
@@ -162,6 +168,18 @@ export async function connectRepository(
 }
 
 type Identity = Pick<Repository, 'tenant' | 'id' | 'url' | 'provider' | 'connectedAt'>;
+
+/** Builds the writes that record the new token of each use, or that it has lost its token. */
+async function recordTokens(
+  ports: AdminPorts,
+  author: SecretAuthor,
+  { tenant, id }: Identity,
+  changes: readonly { use: RepositoryUse; token?: string }[],
+): Promise<Write[]> {
+  const key = keys.repository(tenant, id);
+  const writes = changes.map(({ use, token }) => recordSecret(ports, author, keys.secretHistory(key, use), token));
+  return (await Promise.all(writes)).flat();
+}
 
 const getToken = ({ token, reading }: ConnectRepositoryRequest, use: RepositoryUse) =>
   use === 'reading' ? reading?.token : token;
@@ -325,9 +343,10 @@ export async function disconnectRepository(
   }
   const repository = (await load()).value;
   for (const use of listUses(repository)) await eraseToken(ports, repository, use);
+  const changes = listUses(repository).map((use) => ({ use }));
   await commit(store, { tenant, incident: tenantLogId }, async () => ({
     output: null,
-    writes: [deleteItem(await load())],
+    writes: [deleteItem(await load()), ...(await recordTokens(ports, { by: { id: user } }, repository, changes))],
     log: [
       {
         at: clock.now(),

@@ -29,6 +29,16 @@ export interface SecretWriter {
   remove(name: string): Promise<void>;
 }
 
+/** Hashes secrets with a key that is not in the store, so that a copy of the store cannot confirm a guess. */
+export interface SecretHasher {
+  /**
+   * Returns `KEY.HASH`, where `KEY` identifies the key.
+   *
+   * @param context - What the secret belongs to, so that equal secrets have different hashes.
+   */
+  hash(secret: string, context: string): Promise<string>;
+}
+
 /** Provides the server's public URL and sign-in method. */
 export interface Site {
   /** Absent unless a local server has an OIDC provider. */

@@ -1,6 +1,15 @@
 import type { Aws, SnsVerifier } from './aws.ts';
 import type { Clusters, Inventory } from './cluster.ts';
-import type { Encryptor, Secrets, SecretWriter, Settings, Signer, Site, VerificationKey } from './configuration.ts';
+import type {
+  Encryptor,
+  SecretHasher,
+  Secrets,
+  SecretWriter,
+  Settings,
+  Signer,
+  Site,
+  VerificationKey,
+} from './configuration.ts';
 import type { Connectors, CredentialValues } from './connectors.ts';
 import type { Evidence, EvidenceSetup } from './evidence-sources.ts';
 import type { GitHosts, Renderer } from './git.ts';
@@ -57,6 +66,7 @@ export interface Ports {
   auditSigner: Signer;
   site: Site;
   secretWriter: SecretWriter;
+  secretHasher: SecretHasher;
   websockets: WebSocketGateway;
   audit: AuditTrail;
   email: EmailSender;

@@ -202,6 +202,8 @@ export const keys = {
   evidenceSource: (tenant: string, name: string) => buildKey(targetPartition(tenant), `SOURCE#${name}`),
   credential: (tenant: string, name: string) => buildKey(targetPartition(tenant), `CREDENTIAL#${name}`),
   credentialValue: (tenant: string, name: string) => buildKey(targetPartition(tenant), `VALUE#${name}`),
+  /** It is in the partition of its entry, because the same function writes both. */
+  secretHistory: (entry: Key, use = '') => buildKey(entry.pk, `SECRETS#${entry.sk}#${use}`),
   killSwitch: (tenant: string) => buildKey(`${tenant}#KILLSWITCH`, 'KILLSWITCH'),
   llmCall: (tenant: string, incident: string, seq: number) =>
     buildKey(llmPartition(tenant, incident), `CALL#${padSequence(seq)}`),

@@ -165,6 +165,7 @@ function getResourceName(resource: unknown): string {
     [/:secret:mendgate\/credentials\/default\/\*$/, 'CredentialValues'],
     [/:secret:mendgate\/source-credentials\/default\/\*$/, 'SourceCredentials'],
     [/:secret:mendgate\/credential-stores-\?{6}$/, 'CredentialStoreConfig'],
+    [/:secret:mendgate\/hash-key-\?{6}$/, 'HashKey'],
     [/:secret:\*$/, 'TaggedSecrets'],
     [/:role\/mendgate\.default\.\*$/, 'TargetRoles'],
     [/:function:mendgate-connection-tester$/, 'ConnectionTester'],
@@ -343,7 +344,7 @@ describe('clusters', () => {
   test('grants no role or kubeconfig access when no cluster is configured', () => {
     const all = JSON.stringify(functionIds.map((id) => getClusterStatements(template, id)));
     expect(all).not.toContain('sts:');
-    expect(all.replaceAll(/mendgate\/(links|redaction)-\?{6}/g, '')).not.toContain('??????');
+    expect(all.replaceAll(/mendgate\/(links|redaction|hash-key)-\?{6}/g, '')).not.toContain('??????');
   });
 });
 

@@ -49,7 +49,7 @@ test('adds, tests, rotates and removes a connection without exposing its secret'
   expectProblem(await send('DELETE', 'credentials/api'), 409, 'Conflict');
   await send('DELETE', 'connections/api');
   await send('DELETE', 'credentials/api');
-  expect((await readStored()).items).toEqual([]);
+  expect((await readStored()).items).toMatchObject([{ type: 'SECRETHISTORY' }]);
 });
 
 test("a connection cannot use Mendgate's identity or that of another tenant", async () => {
@@ -84,5 +84,5 @@ test('a deletion that cannot remove the value can be repeated, and the credentia
   const connection = { type: 'http', url: 'https://example.com', credential: 'api' };
   expectProblem(await send('PUT', 'connections/api', connection), 422, 'Unprocessable');
   expect((await send('DELETE', 'credentials/api')).status).toBe(200);
-  expect((await ports.store.query({ pk: targetPartition(tenant) })).items).toEqual([]);
+  expect((await ports.store.query({ pk: targetPartition(tenant) })).items).toMatchObject([{ type: 'SECRETHISTORY' }]);
 });

@@ -2,6 +2,7 @@
 
 import { hash } from 'node:crypto';
 import { expect, test } from 'vitest';
+import { createSecretHasher } from '../../../../src/adapters/secrets/secret-hasher.ts';
 import type { Webhook } from '../../../../src/contracts/alerts/webhook.ts';
 import { tenantTag } from '../../../../src/contracts/connectors/credential.ts';
 import { verifyWebhookSecret } from '../../../../src/core/alerts/authenticate.ts';
@@ -14,6 +15,7 @@ import { checkPreconditions } from '../../../../src/core/execution/preconditions
 import { decideAgain } from '../../../../src/core/learning/track-record.ts';
 import { computePlanHash } from '../../../../src/core/planning/plan-hash.ts';
 import { createConnectionLookup } from '../../../../src/core/platform/access/connections/lookup.ts';
+import type { SecretHasher } from '../../../../src/core/platform/ports/configuration.ts';
 import { keys } from '../../../../src/core/platform/store/keys.ts';
 import { requireItem } from '../../../../src/core/platform/store/read.ts';
 import { createItem, schemas, updateItem } from '../../../../src/core/platform/store/schemas.ts';
@@ -159,16 +161,28 @@ test("an external secret is read only if it has the tenant's own tag", async () 
     await expect(read(tags)).rejects.toThrow('no readable secret');
 });
 
-test('a signature with a revoked secret is refused while the store still returns it', async () => {
-  const { clock } = (await startTestServer()).ports;
-  const secrets = { read: async () => ['new', 'revoked'] } as never;
-  const webhook = { source: 'generic', auth: { kind: 'signature' }, secretHashes: [hash('sha256', 'new')] } as Webhook;
-  const body = new TextEncoder().encode('{}');
-  const verify = (secret: string) =>
-    verifyWebhookSecret({ secrets, clock }, webhook, {
-      body,
-      query: {},
-      headers: signPayload('generic', body, secret, clock.now()),
-    });
-  expect([await verify('new'), await verify('revoked')]).toEqual([true, false]);
-});
+test.for<[string, (hasher: SecretHasher) => Promise<string>, string[]]>([
+  ['was generated', async () => hash('sha256', 'new'), ['revoked', 'new']],
+  ['was chosen', (hasher) => hasher.hash('new', 'webhook.a'), ['revoked', 'new']],
+  [
+    'was hashed by another stack',
+    () => createSecretHasher(async () => 'b').hash('new', 'webhook.a'),
+    ['new', 'revoked'],
+  ],
+])(
+  'a signature with a revoked secret that the store still returns is refused if the new one %s',
+  async ([, getHash, stored]) => {
+    const { clock, secretHasher } = (await startTestServer()).ports;
+    const secrets = { read: async () => stored };
+    const secretHashes = [await getHash(secretHasher)];
+    const webhook = { source: 'generic', auth: { kind: 'signature' }, secret: 'webhook.a', secretHashes } as Webhook;
+    const body = new TextEncoder().encode('{}');
+    const verify = (secret: string) =>
+      verifyWebhookSecret({ secrets, secretHasher, clock }, webhook, {
+        body,
+        query: {},
+        headers: signPayload('generic', body, secret, clock.now()),
+      });
+    expect([await verify('new'), await verify('revoked')]).toEqual([true, false]);
+  },
+);

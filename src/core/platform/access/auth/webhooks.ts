@@ -63,7 +63,7 @@ export function assertWebhookSettings(
 /** Webhook IDs are unique across tenants. These name the default webhooks, and the alerts that have no webhook. */
 const builtInIds: readonly string[] = [...AlertSource.options, 'api', 'probes'];
 
-type WebhookPorts = Pick<Ports, 'store' | 'clock' | 'ids' | 'secretWriter'>;
+type WebhookPorts = Pick<Ports, 'store' | 'clock' | 'ids' | 'secretWriter' | 'secretHasher'>;
 
 /** Converts a webhook to its API representation, with its path and without anything about its secrets. */
 export function toWebhookView({ id, tenant, source, auth, status, cluster, clusters, mapping }: Webhook): WebhookView {
@@ -87,6 +87,7 @@ export async function addWebhook(
   await assertClusterOwner(store, tenant, listClusters(input));
   const webhook: Webhook = { ...input, tenant, secret: `${webhookSecretPrefix}${input.id}` };
   const secret = input.secret ?? ports.ids.secret();
+  const hash = input.secret ? await ports.secretHasher.hash(secret, webhook.secret) : sha256Hex(secret);
   await commit(store, { tenant, incident: tenantLogId }, async () => {
     const key = keys.webhook(webhook.id);
     const stored = await loadItem(store, schemas.webhook, key);
@@ -97,8 +98,8 @@ export async function addWebhook(
         'Choose another ID, or rotate the secret of the existing webhook.',
       );
     const earlier = { secretHashes: stored?.value.secretHashes, issuedHashes: stored?.value.issuedHashes };
-    assertNotRevoked(earlier, input.secret);
-    const next = admitSecret({ ...webhook, ...earlier }, secret, stored !== undefined);
+    assertNotRevoked(earlier, secret, hash);
+    const next = admitSecret({ ...webhook, ...earlier }, hash, stored !== undefined);
     const { id, source, auth, cluster } = webhook;
     const detail = { source, auth: auth.kind, cluster: cluster ?? null };
     return {
@@ -164,7 +165,8 @@ export async function updateWebhook(
         'secret: is required',
         'An SNS webhook has no secret that it could keep.',
       );
-    assertNotRevoked(next, givenSecret);
+    const hash = givenSecret && (await ports.secretHasher.hash(givenSecret, next.secret));
+    if (givenSecret && hash) assertNotRevoked(next, givenSecret, hash);
     await assertClusterOwner(store, tenant, listClusters(input));
     const detail = {
       ...(endpoint && { source: endpoint.source, auth: endpoint.auth.kind }),
@@ -175,7 +177,7 @@ export async function updateWebhook(
     };
     return {
       output: null,
-      writes: [updateItem(schemas.webhook, stored, givenSecret ? admitSecret(next, givenSecret, revoke) : next)],
+      writes: [updateItem(schemas.webhook, stored, hash ? admitSecret(next, hash, revoke) : next)],
       log: [{ at: clock.now(), actor: by, event: 'webhook_updated', subject: id, detail }],
     };
   });
@@ -199,19 +201,17 @@ interface SecretRotation {
   revoke: boolean;
 }
 
-/** Returns the webhook as it is once it has a new secret. */
-function admitSecret(webhook: Webhook, secret: string, revokesOthers: boolean): Webhook {
+/** Returns the webhook as it is once it has the secret with this hash. */
+function admitSecret(webhook: Webhook, hash: string, revokesOthers: boolean): Webhook {
   const kept = revokesOthers ? [] : webhook.secretHashes?.slice(0, 1);
-  const hash = sha256Hex(secret);
   const issued = new Set([hash, ...(webhook.issuedHashes ?? webhook.secretHashes ?? [])]);
   return { ...webhook, secretHashes: kept && [hash, ...kept], issuedHashes: [...issued].slice(0, maxIssuedSecrets) };
 }
 
 /** A pipeline or a colleague's shell can still have a secret after an owner has revoked it. */
-function assertNotRevoked(webhook: Pick<Webhook, 'secretHashes' | 'issuedHashes'>, secret: string | undefined): void {
-  if (secret === undefined) return;
-  const hash = sha256Hex(secret);
-  if (webhook.issuedHashes?.includes(hash) && webhook.secretHashes?.includes(hash) === false)
+function assertNotRevoked(webhook: Pick<Webhook, 'secretHashes' | 'issuedHashes'>, secret: string, hash: string): void {
+  const isOwn = (other: string) => other === hash || other === sha256Hex(secret);
+  if (webhook.issuedHashes?.some(isOwn) && webhook.secretHashes?.some(isOwn) === false)
     throw new MendgateError(
       'Unprocessable',
       'this secret was revoked or replaced, and cannot be used again',
@@ -243,7 +243,7 @@ export async function rotateWebhookSecret(
     const detail = { source: webhook.source, revoked: revoke };
     return {
       output: null,
-      writes: [updateItem(schemas.webhook, stored, admitSecret(stored.value, secret, revoke))],
+      writes: [updateItem(schemas.webhook, stored, admitSecret(stored.value, sha256Hex(secret), revoke))],
       log: [{ at: clock.now(), actor: by, event: 'webhook_secret_rotated', subject: id, detail }],
     };
   });
@@ -260,7 +260,7 @@ export async function rotateWebhookSecret(
  * @throws MendgateError `NotFound` if the tenant has no such webhook.
  */
 export async function setWebhookStatus(
-  { store, clock, secretWriter }: Omit<WebhookPorts, 'ids'>,
+  { store, clock, secretWriter }: Omit<WebhookPorts, 'ids' | 'secretHasher'>,
   { tenant, by, id, status, precondition = {} }: Omit<WebhookUpdate, 'input'> & { status: Webhook['status'] },
 ): Promise<WebhookView> {
   const webhook = { ...(await requireWebhook(store, tenant, id)).value, status };

@@ -17,16 +17,18 @@ import { formatAddress } from '../../../../views/connectors/connection.ts';
 import type { Ports } from '../../ports/ports.ts';
 import type { Store, Write } from '../../ports/storage.ts';
 import { commit } from '../../store/commit.ts';
+import { toCanonicalJson } from '../../store/hash.ts';
 import { channelPartition, keys, prefixes, targetPartition } from '../../store/keys.ts';
 import { listItems, loadItem, requireItem } from '../../store/read.ts';
 import { deleteItem, schemas, updateItem, upsertItem } from '../../store/schemas.ts';
 import { assertVersion, type Precondition, toEtag } from '../../store/versions.ts';
+import { recordSecret, type SecretAuthor } from '../revoked-secrets.ts';
 import { assertPrimaryTenant } from '../tenancy/tenants.ts';
 
-type ConnectionPorts = Pick<Ports, 'store' | 'clock' | 'credentialWriter'>;
+type ConnectionPorts = Pick<Ports, 'store' | 'clock' | 'credentialWriter' | 'secretHasher'>;
 
 /** Who changes which connection, channel or credential. */
-export interface Change {
+export interface Change extends SecretAuthor {
   tenant: string;
   by: Actor;
   name: string;
@@ -173,7 +175,7 @@ export async function deleteConnection(ports: ConnectionPorts, change: Change): 
 /**
  * Creates or replaces a credential. The audit entry is written before the value, so that no change goes unrecorded.
  *
- * @throws MendgateError `InvalidInput` for a malformed value, or `Unprocessable` for a change of type.
+ * @throws MendgateError `InvalidInput` for a malformed value, or `Unprocessable` for a change of type or a refused secret.
  */
 export async function putCredential(
   ports: ConnectionPorts,
@@ -183,7 +185,8 @@ export async function putCredential(
   const { store, credentialWriter } = ports;
   const { tenant, name } = change;
   const credential = { name, ...settings };
-  if (value !== undefined) parseSecret(credential, value);
+  // The same secret can be written as JSON in several ways.
+  const secret = value === undefined ? undefined : toCanonicalJson(parseSecret(credential, value) as Json);
   const detail = { type: settings.type, store: settings.store, path: settings.path ?? null };
   await commitChange(ports, change, { event: 'credential_saved', detail }, async () => {
     const key = keys.credential(tenant, name);
@@ -196,7 +199,8 @@ export async function putCredential(
         `credential ${name} has type ${stored.value.type}`,
         'Use another name for a credential of another type.',
       );
-    return [upsertItem(schemas.credential, key, stored, credential)];
+    const history = await recordSecret(ports, change, keys.secretHistory(key), secret);
+    return [upsertItem(schemas.credential, key, stored, credential), ...history];
   });
   await (value === undefined ? credentialWriter.remove(tenant, name) : credentialWriter.put(tenant, name, value));
   return credential;
@@ -232,7 +236,9 @@ async function markDeleting(ports: ConnectionPorts, change: Change): Promise<voi
     const channel = channels.find(({ value }) => value.spec.credential === name)?.value;
     const user = channel ?? (await listConnections(store, tenant)).find(({ spec }) => spec.credential === name);
     const kind = channel ? 'channel' : 'connection';
-    if (user === undefined) return [updateItem(schemas.credential, stored, { ...stored.value, deleting: true })];
+    const history = await recordSecret(ports, change, keys.secretHistory(stored.key), undefined);
+    if (user === undefined)
+      return [updateItem(schemas.credential, stored, { ...stored.value, deleting: true }), ...history];
     throw new MendgateError(
       'Conflict',
       `${kind} ${user.name} uses credential ${name}`,

@@ -11,11 +11,12 @@ import { listItems, loadItem, requireItem } from '../../store/read.ts';
 import { deleteItem, schemas, upsertItem } from '../../store/schemas.ts';
 import { assertVersion, toEtag } from '../../store/versions.ts';
 import { type Change, commitChange } from '../connections/connections.ts';
+import { recordSecret } from '../revoked-secrets.ts';
 import { assertClusterOwner, listConnectedClusters } from '../tenancy/clusters.ts';
 import { listProjects } from '../tenancy/projects.ts';
 import { assertPrimaryTenant } from '../tenancy/tenants.ts';
 
-type SetupPorts = Pick<Ports, 'store' | 'clock' | 'evidenceSetup'>;
+type SetupPorts = Pick<Ports, 'store' | 'clock' | 'evidenceSetup' | 'secretHasher'>;
 
 /** An investigation reads all sources that apply to it at once. */
 const maxSources = 100;
@@ -95,7 +96,11 @@ export async function putStoredSource(
   await commitChange(ports, change, { event: 'evidence_source_saved', detail }, async () => {
     const current = await loadItem(store, schemas.evidenceSource, key);
     await assertCurrent(current);
-    if (current?.rev === stored?.rev) return [upsertItem(schemas.evidenceSource, key, stored, source)];
+    const history =
+      credential === undefined
+        ? []
+        : await recordSecret(ports, change, keys.secretHistory(key), credential ?? undefined);
+    if (current?.rev === stored?.rev) return [upsertItem(schemas.evidenceSource, key, stored, source), ...history];
     throw new MendgateError('Conflict', `evidence source ${name} was changed at the same time`, 'Try again.');
   });
   if (typeof credential === 'string') await evidenceSetup.putCredential(tenant, source, credential);
@@ -113,10 +118,11 @@ export async function deleteStoredSource(ports: SetupPorts, change: Change): Pro
     await assertVersion(ports.store, precondition, { tenant, type: 'evidence source', name, etag: toEtag(stored) });
     return stored;
   }
-  const { value } = await load();
+  const { key, value } = await load();
   if (value.hasCredential) await ports.evidenceSetup.removeCredential(tenant, value);
   await commitChange(ports, change, { event: 'evidence_source_deleted', detail: {} }, async () => [
     deleteItem(await load()),
+    ...(await recordSecret(ports, change, keys.secretHistory(key), undefined)),
   ]);
   return value;
 }
