@@ -30,7 +30,7 @@ const program = new Command('npm run score -- releases')
   .requiredOption('--seed <seed>', 'selects the releases')
   .option('--count <releases>', 'number of releases', '100')
   .option('--faulty <share>', 'the share of them that is faulty', '0.2')
-  .option('--spacing <seconds>', 'the time between two releases', '5')
+  .option('--spacing <seconds>', 'the time between two releases', '9')
   .option('--only <names...>', 'only these cases or kinds, such as release-007 or latency')
   .option('--dir <directory>', 'holds a folder per seed, which a run replaces', join(cacheHome, 'mendgate-releases'));
 

@@ -13,6 +13,8 @@ export interface Run {
 }
 
 const isCaught = ({ release }: Trial): boolean => release?.verdict === 'worse';
+/** The alert of a release can join the incident of another namespace. */
+const hasIncident = (trial: Trial): boolean => isCaught(trial) || trial.incidents.length > 0;
 const isRight = (trial: Trial): boolean =>
   trial.case.isFaulty ? isCaught(trial) : trial.release?.verdict === 'healthy' && trial.incidents.length === 0;
 
@@ -51,11 +53,15 @@ export function formatReport({ trials, errors, reads }: Run): string {
     ['Faulty releases that were caught', formatShare(faulty, isCaught)],
     ['Caught releases with an approval request', formatShare(caught, ({ request }) => request !== undefined)],
     ['Faulty releases that were called healthy', formatShare(faulty, ({ release }) => release?.verdict === 'healthy')],
-    ['Harmless releases that opened an incident', formatShare(harmless, ({ incidents }) => incidents.length > 0)],
+    ['Harmless releases that opened an incident', formatShare(harmless, hasIncident)],
     ['Harmless releases that were called healthy', `${healthy.length} of ${harmless.length}`],
     ['Median time to "worse"', formatMedian(caught.map(({ verdictSeconds }) => verdictSeconds))],
     ['Median time to the approval request', formatMedian(caught.map(({ request }) => request?.seconds))],
     ['Median time to "healthy"', formatMedian(healthy.map(({ verdictSeconds }) => verdictSeconds))],
+    [
+      'Median time to a complete rollout',
+      formatMedian(healthy.map(({ release }) => release?.verification?.rollout.effectAt)),
+    ],
     ['Requests to Kubernetes for each release', perRelease(reads.kubernetes)],
     ['Requests to Prometheus for each release', perRelease(reads.prometheus)],
   ];
