@@ -1,6 +1,8 @@
 // Waits for the verdict on the release that a pipeline has just made.
+import { execFile } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { LatestReleaseRequest } from '../../contracts/api/releases.ts';
+import { promisify } from 'node:util';
+import type { LatestRelease, LatestReleaseRequest } from '../../contracts/api/releases.ts';
 import { errorCodes, MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import { type Instant, secondsBetween, toMillis } from '../../contracts/common/time.ts';
 import type { JudgedRelease } from '../../contracts/releases/release.ts';
@@ -11,7 +13,7 @@ const maxPollMs = 5000;
 
 /** What to wait for, and for how long. */
 export interface VerdictWait extends Omit<LatestReleaseRequest, 'readAfter'> {
-  /** When the pipeline began to deploy. Without it, a release is new if it had no verdict when the wait began. */
+  /** When the pipeline began to deploy. No earlier release counts then. */
   since?: Instant | undefined;
   /** How long a new release may take to appear, as it does with GitOps. */
   appearSeconds: number;
@@ -24,14 +26,28 @@ export interface VerdictWait extends Omit<LatestReleaseRequest, 'readAfter'> {
 export type VerdictResult = { release: JudgedRelease } | { release?: undefined; previous: JudgedRelease | undefined };
 
 /** Kubernetes and AWS date a change to the second. */
-function isNew({ at, decidedAt }: JudgedRelease, since: Instant | undefined, beganAt: Instant): boolean {
-  if (since !== undefined) return toMillis(at) >= 1000 * Math.floor(toMillis(since) / 1000);
-  return decidedAt === undefined || decidedAt >= beganAt;
+const isSince = ({ at }: JudgedRelease, time: Instant): boolean =>
+  toMillis(at) >= 1000 * Math.floor(toMillis(time) / 1000);
+
+/** Returns the commit of the Git checkout that the command runs in, if there is one. */
+const readHead = (): Promise<string | undefined> =>
+  promisify(execFile)('git', ['rev-parse', 'HEAD']).then(
+    ({ stdout }) => stdout.trim(),
+    () => undefined,
+  );
+
+/**
+ * Whether a release from before the wait is the pipeline's own. A command that deploys directly has ended by then, so the
+ * latest release has what it deployed. Argo CD or Flux may have yet to apply that, so only the commit can tell.
+ */
+async function isOwn({ release, gitOps }: LatestRelease, beganAt: Instant): Promise<boolean> {
+  if (gitOps) return gitOps.commit !== undefined && gitOps.commit === (await readHead());
+  return (release?.decidedAt ?? beganAt) >= beganAt;
 }
 
 /**
- * Finds the new release in a read that begins after this call, and waits for its verdict. It stays with that release if
- * a later one replaces it, and keeps waiting while the server restarts.
+ * Finds the pipeline's release in a read that begins after this call, and waits for its verdict. It keeps waiting while the
+ * server restarts.
  *
  * @throws MendgateError `Unavailable` if the time is up.
  */
@@ -60,28 +76,44 @@ export async function waitForVerdict(client: Client, wait: VerdictWait): Promise
     }
   }
 
-  // Both are times of the server, whose clock can differ.
+  /** By the server's clock, which can differ. */
   let beganAt: Instant | undefined;
-  let readAfter: Instant | undefined;
-  const found = await poll(async (): Promise<VerdictResult | undefined> => {
-    const latest = await client.call('find-latest-release', { body: { cluster, resource, readAfter } });
-    ({ readAfter } = latest);
-    beganAt ??= readAfter;
-    if (latest.is !== 'read') {
-      obstacle = latest.reason ?? obstacle;
-      return void (readAfter === beganAt && onStage?.('reading'));
-    }
-    if (latest.release && isNew(latest.release, since, beganAt)) return { release: latest.release };
-    if (secondsBetween(beganAt, readAfter) >= appearSeconds) return { previous: latest.release };
-    [readAfter, obstacle] = [undefined, 'there is no new release'];
-    return void onStage?.('no_release');
-  });
-  if (found.release?.verdict !== 'pending') return found;
-  const params = { release: found.release.id };
-  return poll(async () => {
-    onStage?.('pending');
-    const release = await client.call('get-release', { params });
-    obstacle = 'the release is still being measured';
-    return release.verdict === 'pending' ? undefined : { release };
-  });
+  function findRelease(): Promise<VerdictResult & { isPresumed?: boolean }> {
+    let readAfter: Instant | undefined;
+    return poll(async () => {
+      const latest = await client.call('find-latest-release', { body: { cluster, resource, readAfter } });
+      const { release } = latest;
+      ({ readAfter } = latest);
+      beganAt ??= readAfter;
+      if (latest.is !== 'read') {
+        obstacle = latest.reason ?? obstacle;
+        return void (readAfter === beganAt && onStage?.('reading'));
+      }
+      if (release && isSince(release, since ?? beganAt)) return { release };
+      if (release && since === undefined && (await isOwn(latest, beganAt)))
+        return { release, isPresumed: latest.gitOps === undefined };
+      if (secondsBetween(beganAt, readAfter) >= appearSeconds) return { previous: release };
+      [readAfter, obstacle] = [undefined, 'there is no new release'];
+      return void onStage?.('no_release');
+    });
+  }
+  async function awaitVerdict(found: JudgedRelease): Promise<JudgedRelease> {
+    if (found.verdict !== 'pending') return found;
+    return poll(async () => {
+      onStage?.('pending');
+      const release = await client.call('get-release', { params: { release: found.id } });
+      obstacle = 'the release is still being measured';
+      return release.verdict === 'pending' ? undefined : release;
+    });
+  }
+
+  const found = await findRelease();
+  if (found.release === undefined) return found;
+  const release = await awaitVerdict(found.release);
+  if (!found.isPresumed || release.reason !== 'superseded') return { release };
+  // Other tools deploy with a delay too, and then the release that arrives is the pipeline's own.
+  const { release: later = release } = await findRelease();
+  return {
+    release: secondsBetween(beganAt ?? later.at, later.at) <= appearSeconds ? await awaitVerdict(later) : release,
+  };
 }

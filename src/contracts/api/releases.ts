@@ -30,7 +30,12 @@ const LatestRelease = z.strictObject({
   is: z.enum(['reading', 'unreadable', 'read']).describe('Whether the resource has been read after `readAfter`.'),
   reason: z.string().optional().describe('Why it is `unreadable`. Mendgate keeps trying.'),
   release: JudgedRelease.optional().describe('Once it is `read`, its latest release, which can be an old one.'),
+  gitOps: z
+    .strictObject({ commit: z.string().optional() })
+    .optional()
+    .describe('Set if Argo CD or Flux applied that release.'),
 });
+export type LatestRelease = z.infer<typeof LatestRelease>;
 nameSchema({ LatestRelease }, 'The release that a resource runs.');
 
 /** Routes for the verdicts on releases. */

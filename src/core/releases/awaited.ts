@@ -5,6 +5,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { isAwsResource, type Resource } from '../../contracts/common/resource.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { JudgedRelease } from '../../contracts/releases/release.ts';
+import { isGitOpsManager } from '../evidence/history/authors.ts';
 import { compareResource } from '../evidence/history/aws/compare.ts';
 import type { HistoryRef } from '../evidence/history/list-changes.ts';
 import { recordCluster } from '../evidence/history/record-cluster.ts';
@@ -13,7 +14,7 @@ import type { Store } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { schemas, upsertItem } from '../platform/store/schemas.ts';
-import { getResourceId, loadLatestRelease, loadTasks, type TaskOf, toJudgedRelease } from './records.ts';
+import { getResourceId, loadChange, loadLatestRelease, loadTasks, type TaskOf, toJudgedRelease } from './records.ts';
 import { type Run, session } from './run.ts';
 
 /** A resource whose release is awaited. A workload can have the kind `Workload`. */
@@ -25,7 +26,9 @@ export interface AwaitedQuery extends HistoryRef {
 
 /** With `read`, `release` is the latest as of a read that began after the wait did. It can be an old one. */
 export type AwaitedRelease =
-  { is: 'reading' } | { is: 'unreadable'; reason: string } | { is: 'read'; release: JudgedRelease | undefined };
+  | { is: 'reading' }
+  | { is: 'unreadable'; reason: string }
+  | { is: 'read'; release: JudgedRelease | undefined; gitOps?: { commit: string | undefined } };
 
 /** In each cluster or Region. */
 const maxAwaited = 200;
@@ -81,7 +84,10 @@ async function findLatest(store: Store, query: AwaitedQuery): Promise<AwaitedRel
     (item) => item.kind === kind && (item.namespace ?? resource.namespace) === resource.namespace,
   );
   if (gap) return { is: 'unreadable', reason: `the changes of each ${kind} are not recorded, because ${gap.reason}` };
-  return { is: 'read', release: latest && (await toJudgedRelease(store, latest)) };
+  const changes = await Promise.all(latest?.changes.map((ref) => loadChange(store, query, ref)) ?? []);
+  const isSynced = changes.some((item) => isGitOpsManager(item?.value.change.by));
+  const release = latest && (await toJudgedRelease(store, latest));
+  return { is: 'read', release, ...(isSynced && { gitOps: { commit: latest?.commit } }) };
 }
 
 /** Whether a requested read is to be made now. */

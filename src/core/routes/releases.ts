@@ -44,7 +44,7 @@ export const releaseHandlers = defineHandlers('releases', {
     const readAfter = body.readAfter !== undefined && body.readAfter < now ? body.readAfter : now;
     const found = await findAwaitedRelease(ports, { tenant: user.tenant, cluster, resource, since: readAfter });
     if (found.is !== 'read' || found.release === undefined) return ok({ readAfter, ...found });
-    return ok({ readAfter, is: found.is, release: await limitRelease(ports, user, found.release) });
+    return ok({ readAfter, ...found, release: await limitRelease(ports, user, found.release) });
   },
 });
 

@@ -63,6 +63,7 @@ export async function startReleaseServer({
   const outages: { name: string; from: number; share: number }[] = [];
   const scans: { name: string; from: number; rate: number }[] = [];
   let isSourceDown = false;
+  let syncedCommit: string | undefined;
   /** The requests to the cluster and the source, apart from those of the scheduled read of the history. */
   const reads: string[] = [];
   const findVersion = (name: string, second: number) =>
@@ -100,6 +101,10 @@ export async function startReleaseServer({
     isSimulated: false,
     list: track(cluster.list, (kind) => `list ${kind}`),
     logs: track(cluster.logs, () => 'logs'),
+    findGitOpsObjects: async (kind, name) => {
+      const status = { operationState: { syncResult: { revision: syncedCommit } } };
+      return syncedCommit ? [{ apiVersion: 'argoproj.io/v1alpha1', kind, metadata: { name }, status }] : [];
+    },
   });
   const wrapPorts = (ports: Ports): Ports => ({
     ...(options.wrapPorts?.(ports) ?? ports),
@@ -137,8 +142,8 @@ export async function startReleaseServer({
   }
   const listReleases = () =>
     listJudgedReleases(server.ports.store, { ...history, from: '2000-01-01T00:00:00.000Z', to: server.now() });
-  const edit = (kind: 'Deployment' | 'ConfigMap', name: string, path: string, value: unknown) =>
-    server.demo.edit({ ...scenario, edits: [{ by: 'deploy-pipeline', kind, name, path, value }] });
+  const edit = (kind: 'Deployment' | 'ConfigMap', name: string, path: string, value: unknown, by = 'deploy-pipeline') =>
+    server.demo.edit({ ...scenario, edits: [{ by, kind, name, path, value }] });
   /** Runs the recorder and the worker until `probe` returns a value. */
   async function runUntil<T>(description: string, probe: () => Promise<T | undefined>, maxSeconds = 900): Promise<T> {
     for (const end = addSeconds(server.now(), maxSeconds); server.now() < end; await tick()) {
@@ -160,8 +165,11 @@ export async function startReleaseServer({
     async run(seconds: number) {
       for (const end = addSeconds(server.now(), seconds); server.now() < end;) await tick();
     },
-    release(name: string, version: string) {
-      edit('Deployment', name, '/spec/template/spec/containers/0/image', toImage(name, version));
+    /** With a `commit`, Argo CD applies the release. */
+    release(name: string, version: string, commit?: string) {
+      syncedCommit = commit;
+      const by = commit && 'argocd-controller';
+      edit('Deployment', name, '/spec/template/spec/containers/0/image', toImage(name, version), by);
       served.push({ name, from: getSecond() + 2, version });
     },
     /** From now on, this share of the requests to a workload fails, whatever it runs. */

@@ -81,7 +81,9 @@ export function findEdits(object: KubeObject, diff: readonly FieldDiff[], notBef
 export const findCreator = (object: KubeObject, createdAt: Instant): string | undefined =>
   listManagers(object).findLast(({ at }) => at !== undefined && at <= addSeconds(createdAt, 1))?.name;
 
-const deploymentTools = /^(?:helm|argocd-.*|helm-controller|kustomize-controller)$/;
+/** Whether a field manager is Argo CD or Flux, which apply a change some time after it was pushed. */
+export const isGitOpsManager = (name = ''): boolean =>
+  /^(?:argocd-.*|helm-controller|kustomize-controller)$/.test(name);
 
 /**
  * Names the Argo CD or Flux revision that is being applied, if `by` is such a tool. Helm keeps its revisions in Secrets,
@@ -92,7 +94,7 @@ export async function findRevision(
   object: KubeObject,
   by: string | undefined,
 ): Promise<Pick<Change, 'revision' | 'commit'>> {
-  const manager = deploymentTools.test(by ?? '') ? findResourceManager(object) : undefined;
+  const manager = by === 'helm' || isGitOpsManager(by) ? findResourceManager(object) : undefined;
   if (manager === undefined) return {};
   const { definedBy: ref } = manager;
   // Without the revision, the change is still worth recording.
