@@ -84,7 +84,7 @@ export const JudgedRelease = z.strictObject({
   resolvedAt: Instant.optional(),
   /** The incident that has its alert. */
   incident: text.optional(),
-  /** Its measurements, which go on while its alert fires. Lists leave them out. */
+  /** Its measurements until the verdict. Lists leave them out. */
   verification: VerificationView.optional(),
 });
 export type JudgedRelease = z.infer<typeof JudgedRelease>;
@@ -114,6 +114,8 @@ export const StoredRelease = JudgedRelease.omit({ incident: true }).extend({
   /** The status of its alert that was last sent. */
   sentAlert: z.enum(['firing', 'resolved']).optional(),
   verification: Verification.optional(),
+  /** The measurements at the verdict `worse`. Those of `verification` go on while its alert fires. */
+  judged: VerificationView.optional(),
 });
 export type StoredRelease = z.infer<typeof StoredRelease>;
 

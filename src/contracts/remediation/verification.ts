@@ -1,6 +1,7 @@
 // What is measured around a fix, and the verdict on it. Times are seconds since the plan started.
 // Negative times are before the fix.
 import * as z from 'zod';
+import { AwsResourceEvidence } from '../aws/evidence.ts';
 import { Json } from '../common/json.ts';
 import { Resource } from '../common/resource.ts';
 import { nameSchema } from '../common/schema-names.ts';
@@ -153,6 +154,12 @@ export type Assessment = z.infer<typeof Assessment>;
 export const WatchedWorkload = z.strictObject({ object: Resource, relation: Indicator.shape.relation });
 export type WatchedWorkload = z.infer<typeof WatchedWorkload>;
 
+/** An AWS resource that checks need not describe again, as it was `at` a time after the rollout. */
+export const SettledResource = AwsResourceEvidence.pick({ ref: true, state: true, related: true }).extend({
+  at: Instant,
+});
+export type SettledResource = z.infer<typeof SettledResource>;
+
 /** The measurements of one plan, and the latest verdict on them. */
 export const Verification = z.strictObject({
   ...RecoveryEvidence.shape,
@@ -164,6 +171,7 @@ export const Verification = z.strictObject({
   /** The Kubernetes objects just before execution, in their reader's own format. */
   baseline: Json,
   workloads: z.array(WatchedWorkload),
+  settled: z.array(SettledResource).optional(),
   /** When execution started. */
   startedAt: Instant,
   firstCheckAt: Instant.optional(),

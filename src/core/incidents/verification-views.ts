@@ -12,11 +12,11 @@ export function toVerificationViews(
   const latest = [...verifications]
     .sort(([, a], [, b]) => toMillis(a.startedAt) - toMillis(b.startedAt))
     .slice(-maxVerificationViews);
-  return Object.fromEntries(latest.map(([proposal, verification]) => [proposal, toView(verification)]));
+  return Object.fromEntries(latest.map(([proposal, verification]) => [proposal, toVerificationView(verification)]));
 }
 
 /** Readers quote many sources, so their text is redacted once more. IDs are not, because they must stay distinct. */
-function toView(verification: Verification): VerificationView {
+export function toVerificationView(verification: Verification): VerificationView {
   const indicators = verification.indicators.map(({ state: _, ...indicator }) => ({
     ...indicator,
     name: redactText(indicator.name),

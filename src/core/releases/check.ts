@@ -1,15 +1,17 @@
 // One check of a release, with the verification that also judges fixes.
 
-import { MendgateError } from '../../contracts/common/errors.ts';
+import type { AwsSettings } from '../../contracts/aws/evidence.ts';
+import { MendgateError, rethrowPostponed } from '../../contracts/common/errors.ts';
 import { isAwsResource, type Resource } from '../../contracts/common/resource.ts';
 import { addSeconds, type Instant, secondsBetween, toInstant, toMillis } from '../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { ReleaseReason, StoredRelease } from '../../contracts/releases/release.ts';
-import type { Verification } from '../../contracts/remediation/verification.ts';
+import type { Indicator, Verification } from '../../contracts/remediation/verification.ts';
 import { findOwningProject } from '../../contracts/tenancy/project.ts';
 import { collectAwsState } from '../diagnosis/aws/collect.ts';
 import { isServedByAlias } from '../diagnosis/changes/aws/changes.ts';
 import { findAwsView, isViewOf } from '../evidence/aws/view.ts';
+import { getSettings, loadBaseline } from '../evidence/history/aws/compare.ts';
 import { isPartOfRelease } from '../evidence/history/release-changes.ts';
 import { asRecord } from '../evidence/state/parse.ts';
 import type { SubjectContext } from '../execution/verification/context.ts';
@@ -17,9 +19,11 @@ import { checkRecovery, startVerification } from '../execution/verification/meas
 import { getRolloutStatus, keepsOldPods } from '../execution/verification/readers/kubernetes/rollout.ts';
 import { isSince } from '../execution/verification/readers/kubernetes/workload.ts';
 import { inspect } from '../execution/verification/readers/round.ts';
+import { listSettled } from '../execution/verification/settled.ts';
 import { slotSeconds } from '../execution/verification/slots.ts';
+import { toVerificationView } from '../incidents/verification-views.ts';
 import type { Aws } from '../platform/ports/aws.ts';
-import { deriveId } from '../platform/store/hash.ts';
+import { deriveId, hashJson } from '../platform/store/hash.ts';
 import { recordAwaited } from './awaited.ts';
 import { type Run, session } from './run.ts';
 import { isHealthyAgain, judgeRelease } from './verdict.ts';
@@ -52,12 +56,13 @@ export async function checkRelease(
   // Retention would delete it with its alert still firing.
   if (secondsBetween(release.at, now) > run.settings.retentionDays * 86_400 - 3600)
     return endRelease(release, 'too_late', now);
-  // The readers report what cannot be read.
-  const { is: standing, specHash = release.specHash } =
-    (await readStanding(context, release).catch(ignoreUnreadable)) ?? {};
+  // A verdict needs the present state. After it, the history reports what replaces a function.
+  const hasSettled = !isPending && listSettled(release.verification, now).length > 0;
+  const read = hasSettled ? undefined : await readStanding(context, release).catch(ignoreUnreadable);
+  const { is: standing, specHash = release.specHash, recordedHash = specHash } = read ?? {};
   if (standing === 'stopped' || (standing === 'paused' && isPending)) return endRelease(release, 'not_running', now);
   // The history can be a minute behind, and what a later release does must not count for this one. The next run finds it.
-  if (specHash !== (release.specHash ?? specHash))
+  if (specHash !== (release.specHash ?? recordedHash))
     return (await recordAwaited(run, release.resource).catch(ignoreUnreadable)) === false
       ? release
       : { ...release, specHash };
@@ -71,10 +76,14 @@ export async function checkRelease(
   const judgment = judgeRelease(verification, standing === 'loaded');
   if (judgment.verdict === 'worse' && release.followsWorse && standing !== 'loaded')
     return endRelease(checked, 'not_loaded', now);
-  return judgment.verdict === 'pending' ? checked : { ...checked, ...judgment, decidedAt: now };
+  if (judgment.verdict === 'pending') return checked;
+  const judged = judgment.verdict === 'worse' ? toVerificationView(verification) : undefined;
+  return { ...checked, ...judgment, judged, decidedAt: now };
 }
 
+/** The readers report what cannot be read. A check that has to wait for a quota is repeated, and loses nothing. */
 function ignoreUnreadable(error: unknown): undefined {
+  rethrowPostponed(error);
   if (error instanceof MendgateError) return undefined;
   throw error;
 }
@@ -82,9 +91,23 @@ function ignoreUnreadable(error: unknown): undefined {
 const isTooLate = ({ at, startedAt }: StoredRelease, now: Instant): boolean =>
   secondsBetween(at, now) > maxDelaySeconds.noticed || secondsBetween(startedAt, now) > maxDelaySeconds.started;
 
-/** Checks are due at the start of a slot, so that those of a namespace fall into one run and share their reads. */
-function schedule({ decidedAt, fixedAt }: StoredRelease, verification: Verification): Verification {
-  const { checkedAt, nextCheckAt = checkedAt } = verification;
+/** Finds an indicator that was bad at the latest check of a release without a verdict. */
+export const findFailing = ({ verdict, verification }: StoredRelease): Indicator | undefined =>
+  verification?.indicators.find(
+    ({ relation, measurements }) =>
+      verdict === 'pending' && relation === 'affected' && measurements.at(-1)?.is === 'bad',
+  );
+
+/**
+ * Checks are due at the same times of day, so that those of a namespace fall into one run and share their reads. A release
+ * that fails is instead checked as soon as its own next slot is complete.
+ */
+function schedule(release: StoredRelease, verification: Verification): Verification {
+  const { decidedAt, fixedAt } = release;
+  const { startedAt, checkedAt, nextCheckAt = checkedAt } = verification;
+  const failing = findFailing({ ...release, verification });
+  const slotEnd = failing?.kind === 'requests' ? failing.measurements.at(-1)?.to : undefined;
+  const origin = failing ? toMillis(addSeconds(startedAt, slotEnd ?? 0)) : 0;
   const worseSeconds = secondsBetween(fixedAt ?? decidedAt ?? checkedAt, checkedAt);
   const seconds = Math.max(
     slotSeconds,
@@ -92,7 +115,7 @@ function schedule({ decidedAt, fixedAt }: StoredRelease, verification: Verificat
     Math.min(backoff.maxSeconds, worseSeconds * backoff.share),
   );
   const dueAt = toMillis(addSeconds(checkedAt, seconds));
-  return { ...verification, nextCheckAt: toInstant(dueAt - (dueAt % (1000 * slotSeconds))) };
+  return { ...verification, nextCheckAt: toInstant(dueAt - ((dueAt - origin) % (1000 * slotSeconds))) };
 }
 
 function createContext(run: Run, release: StoredRelease, others: readonly Resource[]): SubjectContext {
@@ -113,7 +136,8 @@ function createContext(run: Run, release: StoredRelease, others: readonly Resour
     subject: { id, tenant, project, cluster, createdAt: at, release: { ...release, others } },
     now,
     cluster: reader,
-    readAwsState: () => (state ??= collectAwsState(aws, { resource, at: now, session, isForRelease: true })),
+    readAwsState: (settled) =>
+      (state ??= collectAwsState(aws, { resource, at: now, session, isForRelease: true, settled })),
   };
 }
 
@@ -122,24 +146,31 @@ interface Standing {
   /** It is `loaded` if all that serves requests has the release, or will once its rollout is complete. */
   is: 'stopped' | 'paused' | 'loaded' | 'unknown';
   specHash?: string;
+  /** The same for what the history has. It can be far behind on AWS, where it waits for the quotas. */
+  recordedHash?: string | undefined;
 }
 
 async function readStanding(
   context: SubjectContext,
-  { resource, rollsOut, startedAt }: StoredRelease,
+  { tenant, cluster, resource, rollsOut, startedAt }: StoredRelease,
 ): Promise<Standing> {
   if (isAwsResource(resource)) {
     const record = await context.readAwsState();
     const view = findAwsView(record, resource);
     if (record.aws?.absent || (isViewOf(view, 'service') && view.state.desired === 0)) return { is: 'stopped' };
     if (view?.settings === undefined) return { is: 'unknown' };
-    const spec = Object.entries(view.settings).filter(([name]) =>
-      isPartOfRelease({ object: resource, diff: [{ path: [name] }] }),
-    );
-    return { is: rollsOut || !isServedByAlias(view) ? 'loaded' : 'unknown', specHash: deriveId(JSON.stringify(spec)) };
+    const isReleased = ([name]: [string, unknown]) => isPartOfRelease({ object: resource, diff: [{ path: [name] }] });
+    const hash = (settings: AwsSettings) => hashJson(Object.fromEntries(Object.entries(settings).filter(isReleased)));
+    const location = { account: resource.account ?? '', region: resource.region ?? '' };
+    const recorded = await loadBaseline({ store: context.ports.store, tenant, cluster, location }, view.ref);
+    return {
+      is: rollsOut || !isServedByAlias(view) ? 'loaded' : 'unknown',
+      specHash: hash(view.settings),
+      recordedHash: recorded && hash(getSettings(recorded.value)),
+    };
   }
-  return inspect(context, resource, (cluster): Standing => {
-    const lookup = getRolloutStatus(cluster, resource);
+  return inspect(context, resource, (state): Standing => {
+    const lookup = getRolloutStatus(state, resource);
     if (lookup.is !== 'found') return { is: lookup.is === 'absent' ? 'stopped' : 'unknown' };
     const { object, desired, pods = [] } = lookup.rollout;
     const { paused, template } = asRecord(object.spec);

@@ -5,7 +5,6 @@ import pMap from 'p-map';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Resource } from '../../contracts/common/resource.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
-import type { StoredRelease } from '../../contracts/releases/release.ts';
 import { getHistoryNamespace } from '../evidence/history/list-changes.ts';
 import { describeReadError } from '../evidence/history/unreadable.ts';
 import { compareStrings } from '../evidence/state/cluster-state.ts';
@@ -13,7 +12,7 @@ import { keys } from '../platform/store/keys.ts';
 import { deleteItem, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 import { getUnsentStatus, sendAlert } from './alert.ts';
 import { hasExpired, isReadDue, recordAwaited } from './awaited.ts';
-import { checkRelease, endRelease } from './check.ts';
+import { checkRelease, endRelease, findFailing } from './check.ts';
 import { addChange } from './find.ts';
 import { isOpen, loadRelease, loadTasks, saveRelease, type TaskOf } from './records.ts';
 import { type Run, type RunTarget, session, startRun } from './run.ts';
@@ -151,7 +150,7 @@ async function checkDueReleases(run: Run, { errors, urgent }: Outcome): Promise<
       if (index >= limits.checks || !run.hasTimeLeft()) return void urgent.push(clock.now());
       try {
         const release = await advance(run, task, resources, inTurn);
-        if (release && isFailing(release)) urgent.push(release.verification?.nextCheckAt ?? clock.now());
+        if (release && findFailing(release)) urgent.push(release.verification?.nextCheckAt ?? clock.now());
       } catch (error) {
         errors.push(error);
         // It goes to the end of the queue. This has no effect if the release was stored.
@@ -185,9 +184,3 @@ async function advance(
   await sendAlert(run.ports, stored.value, status);
   return (await inTurn(saveRelease, store, stored, { ...stored.value, sentAlert: status }, clock.now())).value;
 }
-
-const isFailing = ({ verdict, verification }: StoredRelease): boolean =>
-  verdict === 'pending' &&
-  verification?.indicators.some(
-    ({ relation, measurements }) => relation === 'affected' && measurements.at(-1)?.is === 'bad',
-  ) === true;

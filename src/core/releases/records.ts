@@ -11,7 +11,7 @@ import {
 } from '../../contracts/releases/release.ts';
 import type { ChangeVerdict } from '../../contracts/releases/verdict.ts';
 import { getHistoryNamespace, type HistoryRef } from '../evidence/history/list-changes.ts';
-import { toVerificationViews } from '../incidents/verification-views.ts';
+import { toVerificationView } from '../incidents/verification-views.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { deriveId } from '../platform/store/hash.ts';
 import { historyPartition, indexes, keys, prefixes } from '../platform/store/keys.ts';
@@ -119,13 +119,13 @@ const toSummary = ({ verification: _, ...release }: StoredRelease): JudgedReleas
 
 /** Returns a release as users see it, with its measurements and its incident. */
 export async function toJudgedRelease(store: Store, release: StoredRelease): Promise<JudgedRelease> {
-  const { tenant, id, verification, sentAlert } = release;
+  const { tenant, verification, judged, sentAlert } = release;
   const key = keys.fingerprint(tenant, getAlertFingerprint(release));
   const incident = sentAlert && (await loadItem(store, schemas.fingerprint, key))?.value.incident;
   return {
     ...toSummary(release),
     ...(incident && { incident }),
-    ...(verification && { verification: toVerificationViews(new Map([[id, verification]]))[id] }),
+    ...(verification && { verification: judged ?? toVerificationView(verification) }),
   };
 }
 

@@ -2,16 +2,10 @@
 
 import type { ReleaseJudgment, ReleaseReason } from '../../contracts/releases/release.ts';
 import type { Indicator, Measurement, Verification } from '../../contracts/remediation/verification.ts';
+import { selectShown } from '../../views/remediation/measurement-rows.ts';
 import { getDeadline } from '../execution/verification/assess.ts';
 import { findDisturbance } from '../execution/verification/controls.ts';
-import {
-  type Course,
-  isOfRejections,
-  isUnreadable,
-  listCourses,
-  selectSlots,
-  wasGood,
-} from '../execution/verification/course.ts';
+import { type Course, isOfRejections, isUnreadable, listCourses, wasGood } from '../execution/verification/course.ts';
 import { listHarmed } from '../execution/verification/harm.ts';
 import { describeProblem, describeProblems } from '../execution/verification/messages.ts';
 import { getRemainingSeconds, getRun, hasPassed } from '../execution/verification/rule.ts';
@@ -93,7 +87,7 @@ function judgeHarm(
   harmedCallers: readonly Course[],
 ): ReleaseJudgment {
   const failed = harmed.filter((course) => !isOfRejections(course));
-  if (failed.length > 0 || harmed.length === 0) return describeHarm(failed);
+  if (failed.length > 0 || harmed.length === 0) return describeHarm(verification, failed);
   if (harmedCallers.length > 0 || harmed.some(replacesWork))
     return { verdict: 'worse', reason: 'rejections', problem: describeProblems(harmed) };
   return hasHadTime(verification, harmed) ? notMeasured('clients_failing', harmed) : pending;
@@ -116,9 +110,10 @@ function replacesWork({ indicator, counted }: Course): boolean {
   return chance < fallChance && -getRise('served') >= getRise('rejected') / 2;
 }
 
-function describeHarm(harmed: readonly Course[]): ReleaseJudgment {
+function describeHarm(verification: Verification, harmed: readonly Course[]): ReleaseJudgment {
   const requests = harmed.every(isOfRequests) ? harmed[0] : undefined;
-  if (requests) return { verdict: 'worse', reason: 'requests', requests: countRequests(requests) };
+  if (requests)
+    return { verdict: 'worse', reason: 'requests', requests: countRequests(verification, requests, 'failure') };
   return { verdict: 'worse', reason: 'rollout', problem: describeProblems(harmed) };
 }
 
@@ -146,7 +141,7 @@ function judgeFailure(
 ): ReleaseJudgment {
   const { reason, rollout, settings } = verification;
   const health = affected.filter(({ indicator }) => indicator.kind === 'availability');
-  if (reason === 'rollout' && health.some(wasGood)) return describeHarm(health);
+  if (reason === 'rollout' && health.some(wasGood)) return describeHarm(verification, health);
   const problems = reason === 'rollout' ? health : failing;
   if (problems.length === 0 || (rollout.is === 'complete' && !hasHadTime(verification, problems))) return pending;
   if (problems.every(({ before }) => before.length === 0)) return notMeasured('no_baseline', problems);
@@ -162,7 +157,7 @@ function judgeWork(verification: Verification, requests: readonly Course[], isLo
   const runs = requests.map((course) => ({ ...getRun({ ...course, before: [] }, settings), course }));
   const passed = runs.find(hasPassed);
   if (passed && isLoaded && !requests.some(hasRisen))
-    return { verdict: 'healthy', requests: countRequests(passed.course) };
+    return { verdict: 'healthy', requests: countRequests(verification, passed.course, 'good') };
   if (!hasHadTime(verification, requests)) return pending;
   if (passed) return isLoaded ? pending : notMeasured('not_loaded');
   if (runs.some((run) => rollout.waitedSeconds + getRemainingSeconds(run) <= getLimit(verification))) return pending;
@@ -178,12 +173,15 @@ function judgeWork(verification: Verification, requests: readonly Course[], isLo
 const hasRisen = ({ before, after }: Course): boolean =>
   hasUnusualFailures(count(selectLastRun(after, 'good')), getUsualShare(count(before)));
 
-function countRequests({ indicator, before, counted }: Course): ReleaseJudgment['requests'] {
+/** Counts as the table of measurements does. A course would leave out some failures, such as those of restarts. */
+function countRequests(verification: Verification, { indicator: { id } }: Course, part: 'failure' | 'good') {
+  const indicator = verification.indicators.find((item) => item.id === id);
+  const shown = indicator && selectShown(indicator, verification);
   const round = (slots: readonly Measurement[]) => {
     const { total, failed } = count(slots);
     return { total: Math.round(total), failed: Math.round(failed) };
   };
-  return { before: round(before), after: round(selectSlots(counted, indicator)) };
+  return shown && { before: round(shown.before), after: round(shown[part]) };
 }
 
 /**

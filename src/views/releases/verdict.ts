@@ -3,6 +3,7 @@
 import type { ReleaseJudgment, ReleaseReason } from '../../contracts/releases/release.ts';
 import type { ChangeVerdict, ReleaseVerdict } from '../../contracts/releases/verdict.ts';
 import { formatCount } from '../../text/text.ts';
+import { formatShare } from '../remediation/measurement-rows.ts';
 
 /** The name of each verdict. */
 const verdictLabels: Record<ReleaseVerdict, string> = {
@@ -33,14 +34,12 @@ const reasons: Record<ReleaseReason, string> = {
 
 type Requests = NonNullable<ReleaseJudgment['requests']>;
 
-function formatShare({ total, failed }: Requests['after']): string {
-  const percent = (100 * failed) / Math.max(1, total);
-  return failed === 0 ? 'none' : `${Number(percent.toPrecision(percent < 100 ? 2 : 3))} %`;
-}
+const formatFailed = ({ total, failed }: Requests['after']): string =>
+  `${failed === 0 ? 'none' : formatShare(failed / Math.max(1, total))} of ${formatCount(total, 'request')}`;
 
 function describeRequests({ before, after }: Requests): string {
-  const since = `${formatShare(after)} of ${formatCount(after.total, 'request')} failed or were slow`;
-  return before.total === 0 ? since : `${since}, against ${formatShare(before)} of ${before.total} before the release`;
+  const since = `${formatFailed(after)} failed or were slow`;
+  return before.total === 0 ? since : `${since}, against ${formatFailed(before)} before the release`;
 }
 
 /** Gives a verdict and its grounds in a sentence, such as `Not measured: it gets too few requests.` */

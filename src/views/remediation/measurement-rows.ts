@@ -50,7 +50,7 @@ export function listMeasurementRows(evidence: RecoveryEvidence): MeasurementRow[
       id: indicator.id,
       name: capitalize(indicator.name.replace(/^the /, '')),
       mark: marks[indicator.relation],
-      before: describeBefore(indicator),
+      before: describeBefore(indicator, evidence),
       after: describeAfter(indicator, evidence),
     }))
     .sort((a, b) => rankRow(a) - rankRow(b));
@@ -86,36 +86,47 @@ function rankRow({ mark, before, after }: MeasurementRow): number {
   return before.is === 'good' ? 3 : 2;
 }
 
-function describeBefore(indicator: Indicator): MeasurementCell {
-  const before = indicator.measurements.filter(({ from }) => from < 0);
-  if (before.some(isBad)) return { is: 'bad', text: describeFailure(indicator, before) };
+/** Selects the measurements that the cells of a row count. The verdict on a release quotes the same ones. */
+export function selectShown({ measurements }: Indicator, { rollout: { effectAt = 0 } }: RecoveryEvidence) {
+  const after = measurements.filter(({ from, to }) => from >= effectAt || to > effectAt);
+  const good = after.slice(after.findLastIndex(({ is }) => is !== 'good') + 1);
+  return { before: measurements.filter(({ from }) => from < 0), after, good, failure: selectFailure(after) };
+}
+
+/** Selects the time from the first bad measurement to the last, so that healthy time around it does not dilute it. */
+const selectFailure = (timeline: Timeline): Timeline =>
+  timeline.slice(timeline.findIndex(isBad), timeline.findLastIndex(isBad) + 1);
+
+function describeBefore(indicator: Indicator, evidence: RecoveryEvidence): MeasurementCell {
+  const { before } = selectShown(indicator, evidence);
+  // A release is compared with all earlier requests, whose failures are usually strays.
+  const compared = evidence.isRelease && indicator.kind === 'requests' ? before : selectFailure(before);
+  if (before.some(isBad)) return { is: 'bad', text: describeFailure(indicator, compared) };
   if (before.some(({ is }) => is === 'good')) return { is: 'good', text: describeHealth(indicator, before) };
   const latest = before.at(-1);
   return latest?.is === 'unknown' ? describeDoubt(latest) : unmeasured;
 }
 
 /** The latest state comes first. An earlier failure is added, so that a pause does not look like a recovery. */
-function describeAfter(indicator: Indicator, { rollout, settings }: RecoveryEvidence): MeasurementCell {
-  const { effectAt = 0 } = rollout;
-  const after = indicator.measurements.filter(({ from, to }) => from >= effectAt || to > effectAt);
+function describeAfter(indicator: Indicator, evidence: RecoveryEvidence): MeasurementCell {
+  const { after, good, failure: failed } = selectShown(indicator, evidence);
   const latest = after.at(-1);
   if (latest === undefined) return unmeasured;
-  if (isBad(latest)) return { is: 'bad', text: describeFailure(indicator, after) };
+  if (isBad(latest)) return { is: 'bad', text: describeFailure(indicator, failed) };
 
   const hasOwnPeriod = indicator.kind === 'alert' || indicator.kind === 'trend';
-  const failure = after.some(isBad) && !hasOwnPeriod ? describeFailure(indicator, after) : undefined;
+  const failure = after.some(isBad) && !hasOwnPeriod ? describeFailure(indicator, failed) : undefined;
   if (latest.is !== 'good') {
     const { is, text } = describeDoubt(latest);
     return { is, text: failure ? `${text}; earlier: ${failure}` : text };
   }
-  const good = after.slice(after.findLastIndex(({ is }) => is !== 'good') + 1);
   const health = describeHealth(indicator, good);
   const unread = after.findLast(({ is }) => is === 'unknown');
   const earlier = failure ?? (unread && describeDoubt(unread).text);
   if (earlier === undefined || hasOwnPeriod) return { is: 'good', text: health };
   const seconds = sumBy(good, getSeconds);
   return {
-    is: seconds < settings.stabilityWindowSeconds ? 'pending' : 'good',
+    is: seconds < evidence.settings.stabilityWindowSeconds ? 'pending' : 'good',
     text: `${health} ${seconds < 1 ? 'now' : `in the last ${formatDuration(seconds)}`}; earlier: ${earlier}`,
   };
 }
@@ -123,12 +134,10 @@ function describeAfter(indicator: Indicator, { rollout, settings }: RecoveryEvid
 const describeHealth = ({ kind }: Indicator, timeline: Timeline): string =>
   (kind === 'requests' && describeRequests(timeline)) || words[kind].good;
 
-/** Describes the time from the first bad measurement to the last, so that healthy time around it does not dilute it. */
-function describeFailure(indicator: Indicator, timeline: Timeline): string {
+function describeFailure(indicator: Indicator, failure: Timeline): string {
   const { kind, measurements } = indicator;
   if (kind === 'alert' || kind === 'cause') return words[kind].bad;
-  const failure = timeline.slice(timeline.findIndex(isBad), timeline.findLastIndex(isBad) + 1);
-  const { value, message: reported = words[kind].bad } = failure.at(-1) ?? {};
+  const { value, message: reported = words[kind].bad } = failure.findLast(isBad) ?? {};
   if (!value) return reported;
   if (kind === 'requests') return describeRequests(failure) ?? reported;
   if (kind === 'availability') return `${formatShare(value)} of the pods unhealthy`;
@@ -156,7 +165,8 @@ function describeErrorRate(timeline: Timeline): string {
   return `logged about ${formatCount(Math.max(1, Math.round(errors)), 'time')} in ${formatDuration(seconds)}`;
 }
 
-const formatShare = (share: number): string => (share < 0.01 ? 'under 1 %' : `${Math.round(100 * share)} %`);
+/** Formats a share that is above zero. */
+export const formatShare = (share: number): string => (share < 0.01 ? 'under 1 %' : `${Math.round(100 * share)} %`);
 const isBad = ({ is }: Measurement): boolean => is === 'bad';
 const getSeconds = ({ from, to }: Measurement): number => to - from;
 const sumBy = (timeline: Timeline, select: (item: Measurement) => number): number =>

@@ -1,7 +1,9 @@
 // @module-tag slow
-import { expect, test } from 'vitest';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { loadTasks } from '../../../src/core/releases/records.ts';
-import { expectCliError, mendgate } from '../../support/process/run-cli.ts';
+import { createTempDir, expectCliError, mendgate } from '../../support/process/run-cli.ts';
 import { history, type ReleaseServerOptions, startReleaseServer, versions } from '../../support/server/releases.ts';
 import { administer } from '../../support/server/tenancy.ts';
 
@@ -23,7 +25,34 @@ async function setUp(options?: ReleaseServerOptions) {
       await server.run(seconds);
       return result;
     },
+    /** Waits for the verdict on `cart`. Its release is made some seconds after the command has asked for a read. */
+    async waitForDelayed(seconds: number, release: () => void) {
+      const requests = vi.spyOn(globalThis, 'fetch');
+      onTestFinished(() => requests.mockRestore());
+      let hasEnded = false;
+      const result = run(...waitForCart, '--release-timeout', '86400').finally(() => {
+        hasEnded = true;
+      });
+      await expect.poll(isAwaited, { timeout: 30_000 }).toBe(true);
+      await server.tick();
+      // After the second request from now on, the command has had the answer to one that was sent after the read.
+      requests.mockClear();
+      await expect.poll(() => requests.mock.calls.length, { timeout: 30_000 }).toBeGreaterThan(1);
+      await server.run(seconds);
+      release();
+      await expect.poll(() => server.tick().then(() => hasEnded), { timeout: 90_000 }).toBe(true);
+      return result;
+    },
   };
+}
+
+/** Makes Git report a commit as that of the checkout. */
+function checkOut(commit: string): void {
+  const directory = createTempDir();
+  for (const name of ['objects', 'refs']) mkdirSync(join(directory, name));
+  writeFileSync(join(directory, 'HEAD'), commit);
+  vi.stubEnv('GIT_DIR', directory);
+  onTestFinished(() => void vi.unstubAllEnvs());
 }
 
 test('a pipeline gets the verdict on its own release, and never that on the previous one', async () => {
@@ -48,6 +77,46 @@ test('a pipeline gets the verdict on its own release, and never that on the prev
   expect(stdout).toMatch(/Incident +\w+/);
   expect((await run('deployments', 'list', '-n', 'shop')).stdout).toMatch(/cart +Worse: .*\n.*cart +Healthy: /);
   expect((await run('incidents', 'changes', '-n', 'shop')).stdout).toMatch(/release\sworse.*release\shealthy/s);
+});
+
+const commits = { previous: 'a'.repeat(40), own: 'b'.repeat(40) };
+
+test.for([
+  ['Argo CD applies it after the verdict on the previous one', 100, commits],
+  ['another tool applies it while the previous one is pending', 0, undefined],
+] as const)('a pipeline gets the verdict on its own release if %s', async ([, seconds, commit]) => {
+  const { server, waitForDelayed } = await setUp();
+  checkOut(commits.own);
+  server.release('cart', versions.harmless, commit?.previous);
+  server.advance(10);
+  const result = await waitForDelayed(seconds, () => server.release('cart', versions.failing, commit?.own));
+  expect(result).toMatchObject({ code: 1, stdout: expect.stringContaining('Worse') });
+});
+
+test('a release that Argo CD has already applied is known by its commit', async () => {
+  const { server, wait } = await setUp();
+  checkOut(commits.own);
+  server.release('cart', versions.harmless, commits.own);
+  await server.waitForVerdict('cart');
+  expect(await wait(5, ...waitForCart, '--release-timeout', '0')).toMatchObject({ code: 0 });
+});
+
+test('the sentence of a verdict has the counts of its table, also after strays and while measuring goes on', async () => {
+  const { server, run } = await setUp();
+  server.fail('cart', 0.25);
+  server.advance(4);
+  server.fail('cart', 0);
+  await server.run(60);
+  server.release('cart', versions.failing);
+  const { id: worse, at } = await server.waitForVerdict('cart');
+  await server.run(60);
+  server.release('cart', versions.harmless);
+  const { id: healthy } = await server.waitForVerdict('cart', at);
+  for (const id of [worse, healthy]) {
+    const text = (await run('deployments', 'show', id)).stdout.replaceAll(/\s+/g, ' ').replaceAll('none of', '0 of');
+    const [, after, before] = /: ([^:]+) failed or were slow, against (.+?) before/.exec(text) ?? [];
+    expect(text).toContain(`: ${before} failed → ${after} failed`);
+  }
 });
 
 test('a release that appears later is waited for, and one without metrics has its own exit code', async () => {

@@ -34,3 +34,13 @@ test("the plan for a function's bad release takes thirteen requests of Lambda's 
     (await simulate({ alarms, seconds: 1 })).requests.filter(({ service }) => service === 'lambda').length;
   expect((await countRequests(3)) - (await countRequests(2))).toBeLessThanOrEqual(13);
 });
+
+test("checks do not describe a function again, so that a fix and its watch leave Lambda's quota to other plans", async () => {
+  const { requests, incidents } = await simulate({ alarms: 1, seconds: 1, fixSeconds: 540 });
+  const later = requests.filter(({ seconds }) => seconds > Number(requests[0]?.seconds) + 150);
+  const count = (service: string) => later.filter((request) => request.service === service).length;
+  expect(incidents).toMatchObject([{ status: 'recovered' }]);
+  expect(count('monitoring')).toBeGreaterThanOrEqual(6);
+  // One description takes four requests.
+  expect(count('lambda')).toBeLessThanOrEqual(4);
+});

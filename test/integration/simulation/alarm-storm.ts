@@ -18,6 +18,7 @@ import { recordChanges } from '../../../src/core/steps/record-changes.ts';
 import type { ApiRequest } from '../../support/api-rates.ts';
 import { account, type FakeAccount, region, startFakeAws } from '../../support/fakes/fake-aws.ts';
 import { startTestServer } from '../../support/server/http.ts';
+import { listPendingApprovals } from '../../support/server/pending-approvals.ts';
 import { tenant, webhookSecret } from '../../support/server/test-server.ts';
 import { createVirtualTime } from '../../support/virtual-time.ts';
 import { createMeter, meterPorts } from './quotas.ts';
@@ -30,6 +31,8 @@ export interface AlarmStorm {
   seconds: number;
   /** Without it, the adapters send their requests at once. */
   hasLimiter?: boolean;
+  /** If set, every plan is approved at once, and the simulation lasts this long. */
+  fixSeconds?: number;
 }
 
 const instances = 8;
@@ -41,17 +44,22 @@ const getName = (index: number) => `${isQueue(index) ? 'queue' : 'function'}-${i
 const toQueueUrl = (name: unknown) => `https://sqs.${region}.amazonaws.com/${account}/${name}`;
 
 /** Every function fails from `state.releasedAt`, when it gets an invalid URL, and every queue then begins to fill. */
-function createAccount(alarms: number, state: { releasedAt?: Instant }): FakeAccount {
+function createAccount(alarms: number, state: { releasedAt?: Instant }, now: () => Instant): FakeAccount {
   const names = Array.from({ length: alarms }, (_, index) => getName(index));
   const functions = names.filter((_, index) => !isQueue(index));
+  const fixes = new Map<string | undefined, Instant>();
   const describe = (FunctionName: string) => ({
     FunctionName,
     FunctionArn: `arn:aws:lambda:${region}:${account}:function:${FunctionName}`,
     MemorySize: 128,
     Timeout: 30,
-    RevisionId: state.releasedAt ?? 'first',
-    LastModified: state.releasedAt ?? '2026-01-01T00:00:00.000Z',
-    Environment: { Variables: { PAYMENTS_URL: `${state.releasedAt ? '' : 'https://'}${FunctionName}.example.com` } },
+    RevisionId: fixes.get(FunctionName) ?? state.releasedAt ?? 'first',
+    LastModified: fixes.get(FunctionName) ?? state.releasedAt ?? '2026-01-01T00:00:00.000Z',
+    Environment: {
+      Variables: {
+        PAYMENTS_URL: `${state.releasedAt && !fixes.has(FunctionName) ? '' : 'https://'}${FunctionName}.example.com`,
+      },
+    },
   });
   const operations: FakeAccount['operations'] = {
     LookupEvents: () => ({}),
@@ -82,11 +90,16 @@ function createAccount(alarms: number, state: { releasedAt?: Instant }): FakeAcc
   };
   for (const name of functions) {
     operations[`GET /functions/${name}/configuration`] = () => describe(name);
+    operations[`PUT /functions/${name}/configuration`] = () => {
+      fixes.set(name, now());
+      return describe(name);
+    };
     operations[`GET /functions/${name}/concurrency`] = () => ({});
     operations[`GET /functions/${name}/aliases`] = () => ({ Aliases: [] });
   }
-  const metric: FakeAccount['metric'] = (name, time) => {
-    const isFailing = state.releasedAt !== undefined && (time + 60) * 1000 > toMillis(state.releasedAt);
+  const metric: FakeAccount['metric'] = (name, time, { FunctionName }) => {
+    const isBroken = state.releasedAt !== undefined && (time + 60) * 1000 > toMillis(state.releasedAt);
+    const isFailing = isBroken && time * 1000 < toMillis(fixes.get(FunctionName) ?? now());
     const values = { Invocations: 30, Errors: isFailing ? 30 : 0, ApproximateAgeOfOldestMessage: isFailing ? 900 : 1 };
     return (values as Record<string, number>)[name];
   };
@@ -121,7 +134,7 @@ const buildEvent = (name: string, timestamp: Instant) => ({
 /** Starts a server whose reads of AWS are spread over several adapters, and are recorded. */
 async function startServer({ alarms, hasLimiter = true }: AlarmStorm) {
   const state: { releasedAt?: Instant } = {};
-  const { connection, calls } = await startFakeAws(createAccount(alarms, state));
+  const { connection, calls } = await startFakeAws(createAccount(alarms, state, () => server.now()));
   const time = createVirtualTime({ now: () => server.now(), advance: (seconds) => server.advance(seconds) });
   const { clock, timer } = time;
   const meter = createMeter();
@@ -152,7 +165,10 @@ async function startServer({ alarms, hasLimiter = true }: AlarmStorm) {
     const inventory = { ...ports.inventory, clusters: [], aws: { regions: [region] } };
     return { ...ports, timer, inventory, aws: { ...createInstance(), open } };
   };
-  const server = await startTestServer({ wrapPorts });
+  const server = await startTestServer({
+    wrapPorts,
+    config: (config) => ({ ...config, recovery: { ...config.recovery, watchSeconds: 1800 } }),
+  });
   return { server, state, time, meter, requests, calls };
 }
 
@@ -197,11 +213,20 @@ export async function simulateAlarmStorm(storm: AlarmStorm) {
       await timer.sleep(storm.seconds / storm.alarms);
     }
   }
+  async function approveAll(): Promise<void> {
+    for (const request of await listPendingApprovals(store, tenant))
+      for (const as of (['ada', 'bob'] as const).slice(0, request.requiredApprovals))
+        await server.decide(request, { as, body: { verdict: 'approved', planHash: request.planHash, confirm: true } });
+  }
   async function runUntilSettled(): Promise<void> {
     const recordings: Promise<unknown>[] = [];
-    for (let seconds = 0; seconds < maxSeconds; seconds += 5) {
+    for (let seconds = 0; seconds < (storm.fixSeconds ?? maxSeconds); seconds += 5) {
       if (seconds % 60 === 0) recordings.push(record());
       await runJobs(5);
+      if (storm.fixSeconds) {
+        await time.track(approveAll());
+        continue;
+      }
       const settled = (await listIncidents(store)).filter(({ status }) => status !== 'open' && status !== 'running');
       if (settled.reduce((sum, { alerts }) => sum + alerts, 0) === storm.alarms) break;
     }

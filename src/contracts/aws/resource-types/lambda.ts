@@ -177,6 +177,7 @@ export const lambdaFunction: AwsResourceType = {
   datadog: { prefixes: ['aws.lambda'] },
   arn: /^lambda:function:(?<name>[\w-]+)/,
   logGroup: /^\/aws\/lambda\/(?<name>[\w-]+)$/,
+  hasStaticState: true,
   signals: {
     Invocations: { role: 'traffic', statistic: 'Sum' },
     Errors: { role: 'errors', statistic: 'Sum' },

@@ -114,6 +114,8 @@ export interface AwsResourceType {
   logGroup?: RegExp;
   /** Set if clients need only its name, so that a setting with that value is a link to it. */
   isCalledByName?: true;
+  /** Set if its state changes only when it is edited, so that only its metrics show whether it works. */
+  hasStaticState?: true;
   signals: Readonly<Record<string, Signal>>;
   /** What is also read to judge a release: the median time of an answer, and the requests that are rejected. */
   releaseSignals?: Partial<Record<'medianTime' | 'rejections', { metric: string; statistic: 'p50' | 'Sum' }>>;

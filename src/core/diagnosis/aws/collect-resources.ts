@@ -21,6 +21,8 @@ export interface Collection extends Reading {
   alerts?: readonly Alert[];
   /** Set for a plan that must know what the resources call. */
   withCalls?: boolean;
+  /** Only the metrics of these resources are read. Their evidence has no settings. */
+  settled?: readonly Pick<AwsResourceEvidence, 'ref' | 'state' | 'related'>[] | undefined;
   /** The key of the pseudonyms in settings. */
   redactionKey?: string | undefined;
   /** The resources that were requested, including those over the limit. */
@@ -51,8 +53,11 @@ export async function collectResources(collection: Collection, roots: AwsRef[]):
 }
 
 /** Returns undefined, and records a gap, if the resource does not exist or is not the one at the host. */
-async function describe({ account, evidence }: Collection, { ref, host }: Call): Promise<AwsDescription | undefined> {
+async function describe(collection: Collection, { ref, host }: Call): Promise<AwsDescription | undefined> {
+  const { account, evidence, settled } = collection;
   const source = formatAwsRef(ref);
+  const known = settled?.find((item) => formatAwsRef(item.ref) === source);
+  if (known) return { ...known, events: [], logSources: [], gaps: [] };
   const description = await account.describe(ref);
   if (description === undefined) {
     if (source === formatAwsRef(evidence.subject)) evidence.absent = true;

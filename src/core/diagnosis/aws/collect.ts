@@ -19,15 +19,13 @@ import { attempt, type Reading } from './reads.ts';
 import { collectBackends } from './targets.ts';
 
 /** What to collect evidence about. */
-export interface AwsCollectOptions extends Pick<Reading, 'isForRelease'> {
+export interface AwsCollectOptions extends Pick<Collection, 'isForRelease' | 'withCalls' | 'settled'> {
   resource: Resource;
   at: Instant;
   /** Identifies the reads in CloudTrail. */
   session: string;
   /** Given for an investigation, which looks the resource up and also reads their alarms, logs and CloudTrail. Plans depend on none of those. */
   alerts?: readonly Alert[];
-  /** Set for a plan that must know what the resources call. */
-  withCalls?: boolean;
   /** Other resources of the same account and Region to read. */
   others?: readonly AwsRef[];
 }

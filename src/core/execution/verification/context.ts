@@ -7,6 +7,7 @@ import type { AlertRecord } from '../../../contracts/incidents/incident.ts';
 import type { StoredRelease } from '../../../contracts/releases/release.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
+import type { SettledResource } from '../../../contracts/remediation/verification.ts';
 import { formatAwsRef } from '../../../views/aws/resources.ts';
 import { collectAwsState } from '../../diagnosis/aws/collect.ts';
 import { ChangeFacts } from '../../diagnosis/causes/changes/suspect-change.ts';
@@ -48,8 +49,8 @@ export interface SubjectContext {
   isReplayed?: true;
   /** Reads the subject's cluster. The checks of one round share its reads. */
   cluster: StateReader;
-  /** Reads the subject's AWS resources. Repeated calls share one read. */
-  readAwsState(): Promise<ClusterStateRecord>;
+  /** Reads the subject's AWS resources. The `settled` ones need not be described again. Repeated calls share one read. */
+  readAwsState(settled?: readonly SettledResource[]): Promise<ClusterStateRecord>;
 }
 
 /** The context of a fix. Its checks can also send requests and run commands. */
@@ -99,21 +100,28 @@ export function createCheckContext(
     signalOptions: { reuseSince, omitNodes: getPlanNamespace(plan) !== undefined },
     ...(logPeriod && { logPeriod }),
   });
-  let aws: Promise<ClusterStateRecord> | undefined;
+  const reads = new Map<boolean, Promise<ClusterStateRecord>>();
+  const collect = (settled?: readonly SettledResource[]) =>
+    collectAwsState(meterAws(ports, { tenant, id: proposal.incident }), {
+      resource: plan.target,
+      others: listPlanResources(plan).map((item) => AwsRef.parse(item)),
+      at: now,
+      session,
+      settled,
+    });
   return {
     ports,
     subject: proposal,
     proposal,
     now,
     cluster,
-    readAwsState: () =>
-      (aws ??= collectAwsState(meterAws(ports, { tenant, id: proposal.incident }), {
-        resource: plan.target,
-        others: listPlanResources(plan).map((item) => AwsRef.parse(item)),
-        at: now,
-        session,
-      })),
-    getEvidence: () => aws ?? cluster.exportRecord(),
+    readAwsState(settled) {
+      const isPartial = Boolean(settled?.length);
+      const read = reads.get(isPartial) ?? collect(settled);
+      reads.set(isPartial, read);
+      return read;
+    },
+    getEvidence: () => reads.get(false) ?? cluster.exportRecord(),
   };
 }
 

@@ -35,6 +35,7 @@ import { selectWorkloads } from './readers/workloads.ts';
 import { limitSize } from './record-size.ts';
 import { advanceRollout } from './rollout.ts';
 import { getCheckInterval, getWakeInterval, getWatchInterval, getWatchSeconds } from './schedule.ts';
+import { listSettled, updateSettled } from './settled.ts';
 import { isBad, roundTime, selectBefore, selectSince } from './timeline.ts';
 
 /**
@@ -179,6 +180,7 @@ export async function checkRecovery(
     message,
     expectedSeconds,
     workloads,
+    settled: await updateSettled(round, previous),
     firstCheckAt: previous.firstCheckAt ?? now,
     checkedAt: now,
     checks: previous.checks + 1,
@@ -209,6 +211,7 @@ export async function measureAfterVerdict(
     rollout,
     elapsedSeconds,
     settings,
+    settled: await updateSettled(round, previous),
     watchedFrom: previous.watchedFrom ?? previous.elapsedSeconds,
     checkedAt: now,
   };
@@ -254,6 +257,7 @@ async function openRound(
   const windowSeconds = settings.stabilityWindowSeconds;
   return {
     ...context,
+    readAwsState: () => context.readAwsState(listSettled(previous, context.now)),
     ...(incident && { incident }),
     alerts: context.proposal ? await loadAlerts(context.ports.store, context.proposal) : [],
     settings,

@@ -2,6 +2,7 @@
 // What follows a verdict: the incident of a release that is worse, and the blame for later failures.
 import { expect, test } from 'vitest';
 import { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
+import { PostponedError } from '../../../../src/contracts/common/errors.ts';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { loadIncidentDetails } from '../../../../src/core/incidents/details.ts';
@@ -10,6 +11,7 @@ import { keys } from '../../../../src/core/platform/store/keys.ts';
 import { loadItem } from '../../../../src/core/platform/store/read.ts';
 import { schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { findAwaitedRelease } from '../../../../src/core/releases/awaited.ts';
+import { judgeReleases } from '../../../../src/core/releases/judge.ts';
 import { listJudgedReleases } from '../../../../src/core/releases/records.ts';
 import type { HttpTestServer } from '../../../support/server/http.ts';
 import { listPendingApprovals, type PendingRequest } from '../../../support/server/pending-approvals.ts';
@@ -197,4 +199,50 @@ test('an awaited function is read before CloudTrail reports its release, which i
     verdicts.push(awaited.is === 'read' && awaited.release?.verdict);
   }
   expect([verdicts[0], verdicts.at(-1), await server.incidents()]).toEqual(['pending', 'healthy', []]);
+});
+
+test('a release gets its verdict after incidents have taken the whole quota for minutes', async () => {
+  const { server, record, release } = await startFunction();
+  await record();
+  server.advance(300);
+  release('first');
+  const query = { tenant, cluster: 'aws:eu-west-1', from: server.now() };
+  const findRelease = async () => (await listJudgedReleases(server.ports.store, { ...query, to: server.now() }))[0];
+  await findAwaitedRelease(server.ports, {
+    ...query,
+    resource: { kind: 'AWS::Lambda::Function', name: 'orders' },
+    since: query.from,
+  });
+  await record();
+  const open = () => Promise.reject(new PostponedError('the share of the quota is used', 'Try again in a moment.'));
+  const ports = { ...server.ports, aws: { ...server.ports.aws, open } };
+  const { value: settings } = await ports.settings.read(tenant, 'history');
+  for (let minute = 0; minute < 5; minute++) {
+    server.advance(60);
+    await judgeReleases(ports, { ...query, region: 'eu-west-1', settings }).catch(() => undefined);
+  }
+  expect(await findRelease()).toMatchObject({ verdict: 'pending' });
+  server.advance(60);
+  await record();
+  expect(await findRelease()).toMatchObject({ verdict: 'worse' });
+});
+
+test('a faulty release that was undone before its first check is not healthy, however late the history is', async () => {
+  const { server, record, release, setAlert } = await startFunction();
+  await record();
+  server.advance(300);
+  const history = { tenant, cluster: 'aws:eu-west-1', from: server.now() };
+  release('first');
+  server.advance(60);
+  // Its investigation records the release.
+  await setAlert(true);
+  await server.until('an approval request', () => findPendingApproval(server));
+  release();
+  const { value: settings } = await server.ports.settings.read(tenant, 'history');
+  for (const seconds of [420, 60]) {
+    server.advance(seconds);
+    await judgeReleases(server.ports, { ...history, region: 'eu-west-1', settings });
+  }
+  const releases = await listJudgedReleases(server.ports.store, { ...history, to: server.now() });
+  expect(releases.at(-1)).toMatchObject({ at: history.from, reason: 'superseded' });
 });

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { secondsBetween } from '../../../../src/contracts/common/time.ts';
 import { listChanges } from '../../../../src/core/evidence/history/list-changes.ts';
 import { findAwaitedRelease } from '../../../../src/core/releases/awaited.ts';
+import { loadJudgedRelease } from '../../../../src/core/releases/records.ts';
 import { recordChanges } from '../../../../src/core/steps/record-changes.ts';
 import { createRecorderHandler } from '../../../../src/runtime/aws/handlers/recorder.ts';
 import { describeVerdict } from '../../../../src/views/releases/verdict.ts';
@@ -32,6 +33,17 @@ test.each<[string, ReleaseServerOptions, string, string, number]>([
   expect(await server.incidents()).toMatchObject([
     { title: 'Deployment shop/cart is worse since its release', cluster: 'demo' },
   ]);
+});
+
+test.each([7, 12])('a release at second %d of a slot is worse at the first run after its minute', async (second) => {
+  const server = await startReleaseServer();
+  server.advance(second);
+  server.release('cart', versions.failing);
+  server.advance(5 - (second % 5));
+  const { id } = await server.waitForVerdict('cart');
+  const { elapsedSeconds = Infinity, rollout } =
+    (await loadJudgedRelease(server.ports.store, history, id))?.verification ?? {};
+  expect(elapsedSeconds - Number(rollout?.effectAt)).toBeLessThanOrEqual(65);
 });
 
 test.each<[string, ReleaseServerOptions, (server: Server) => void]>([

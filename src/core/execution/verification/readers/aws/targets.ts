@@ -159,8 +159,11 @@ function isSettled(view: AwsView): boolean {
   if (isViewOf(view, 'database'))
     return view.state.pendingStorageGiB === undefined && view.state.status !== 'storage-full';
   if (isViewOf(view, 'nodeGroup')) return view.state.status === 'ACTIVE';
-  return !('status' in view.state) || view.state.status !== 'UPDATING';
+  return !isUpdating(view.state);
 }
+
+/** Whether a resource says that a change of it is in progress. */
+export const isUpdating = (state: AwsView['state']): boolean => 'status' in state && state.status === 'UPDATING';
 
 function measureProgress(view: AwsView): number {
   if (isViewOf(view, 'service')) return view.state.deployments[0]?.running ?? 0;
