@@ -190,6 +190,10 @@ test('migrates a copy of a table of an earlier format, and refuses one of a newe
   const mark = (format: number, rev: number) =>
     store.write([{ put: { ...dataFormatKey, type: 'FORMAT', v: 1, rev: rev + 1, body: { format } }, when: rev }]);
 
+  // Only the audit log is the same in both formats.
+  const kept = [incidentPartition(tenant, tenantLogId), dataFormatKey.pk];
+  for (const { pk = { S: '' }, sk = { S: '' } } of await scan(table))
+    if (!kept.includes(pk.S ?? '')) await dynamodb.send(new DeleteItemCommand({ TableName: table, Key: { pk, sk } }));
   await mark(6, 1);
   const before = await scan(table);
   expect(await restore({ table })).toMatch(/from data format 6.*can be restored/s);
