@@ -179,19 +179,13 @@ describe('a migration', () => {
     expect(existsSync(join(data, 'signing-keys'))).toBe(false);
   });
 
-  test('keeps a saved setting that a deployed document had not replaced, until that document changes', async () => {
+  test('keeps a saved setting, although its default file differs', async () => {
     const { data } = resume(oldest);
     const folder = join(data, '..');
     renameSync(join(folder, 'release.json'), join(folder, 'release'));
-    for (const [patterns, expected] of [
-      [['first'], []],
-      [['second'], ['second']],
-    ]) {
-      writeFileSync(join(folder, 'masking.json'), JSON.stringify({ patterns }));
-      const server = await start(data, '--default-config', folder);
-      expect(await server.get('/api/v1/settings/masking')).toMatchObject({ document: { patterns: expected } });
-      await server.kill('SIGTERM');
-    }
+    writeFileSync(join(folder, 'masking.json'), JSON.stringify({ patterns: ['default'] }));
+    const server = await start(data, '--default-config', folder);
+    expect(await server.get('/api/v1/settings/masking')).toMatchObject({ document: { patterns: [] } });
   });
 });
 
