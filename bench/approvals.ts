@@ -81,11 +81,13 @@ async function createTemplate() {
     keys.proposal(tenant, request.incident, proposal),
     'plan',
   );
+  const parent = await requireItem(store, schemas.incident, keys.incident(tenant, request.incident), 'incident');
   function copy(index: number): Write[] {
     const incident = deriveId('incident', index);
     const project = index < pageSize ? 'FINANCE' : `TEAM-${index % 20}`;
     const risk = Risk.options[index % Risk.options.length] ?? 'low';
     return [
+      createItem(schemas.incident, keys.incident(tenant, incident), { ...parent.value, id: incident, project }),
       createItem(schemas.proposal, keys.proposal(tenant, incident, proposal), { ...value, incident, project }),
       createItem(schemas.approvalRequest, keys.approvalRequest(tenant, incident, id), {
         ...request,
