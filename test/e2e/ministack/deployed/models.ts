@@ -14,7 +14,7 @@ import type { ScriptedReply, ScriptedRequest } from '../../../support/llm/script
 import { answerLlmFault } from './llm-faults.ts';
 import { answerFromRunbook, synonyms } from './runbook-fault.ts';
 
-/** A chat request that contains this text is denied, as in an account without model access. */
+/** A chat request about an alert with this text is denied, as in an account without model access. */
 export const denialMarker = 'bedrock-denied';
 
 /** All models fail for this long, for an incident whose namespace ends in this name and a number. */
@@ -27,8 +27,8 @@ const firstRequests = new Map<string, { model: string; at: number }>();
  * If a namespace is named after an error of Bedrock, the model that is asked first about it keeps failing with that error.
  * That need not be the first of the list, because an earlier test can have moved that one back.
  */
-function findModelError({ model, messages }: ScriptedRequest): ScriptedReply | undefined {
-  const [namespace, name] = /-fix-([a-z]+)\d+/.exec(messages[0]?.text ?? '') ?? [];
+function findModelError(model: string, subject: string): ScriptedReply | undefined {
+  const [namespace, name] = /-fix-([a-z]+)\d+/.exec(subject) ?? [];
   const isTotal = name === totalOutage.name;
   const error = converseErrors.find(({ type }) =>
     isTotal ? type === 'ServiceUnavailableException' : type.toLowerCase() === name,
@@ -45,9 +45,11 @@ export function answerModelRequest(request: ScriptedRequest): ScriptedReply {
   const { path, body, system, messages } = request;
   if (path.endsWith('/embeddings'))
     return { raw: JSON.stringify({ data: [{ embedding: embed(String(body.input)) }] }) };
-  const input = messages[0]?.text ?? '';
-  if (input.includes(denialMarker)) return { status: 403 };
-  const error = findModelError(request);
+  const agent = readAgentInput(request);
+  // The rest of an agent's prompt has the recent changes in the namespaces of other tests.
+  const subject = (agent ? agent.observations.find(({ from }) => from === 'alerts') : messages[0])?.text ?? '';
+  if (subject.includes(denialMarker)) return { status: 403 };
+  const error = findModelError(request.model, subject);
   if (error) return error;
   if (system.includes('"likelyCause":')) return { json: triage };
   if (request.tools.includes('ready')) return { calls: [{ tool: 'ready', ready: true }] };
@@ -56,7 +58,6 @@ export function answerModelRequest(request: ScriptedRequest): ScriptedReply {
     return scriptAgent(toolCalls.slice(0, 1), (seen) =>
       callAnswer({ statements: [buildStatement(seen, 'Scripted statement.')] }),
     )(request);
-  const agent = readAgentInput(request);
   const reply = agent && (answerLlmFault(agent) ?? answerFromRunbook(agent));
   if (reply) return reply;
   // Most tests are about the plans of the rules, which should not wait for reads.
