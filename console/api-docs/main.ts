@@ -7,6 +7,7 @@ import type { SwaggerRequest } from 'swagger-ui-dist';
 import SwaggerUI from 'swagger-ui-dist/swagger-ui-es-bundle.js';
 import { getSessionHeaders } from '../api/client.ts';
 import { fetchSiteConfig } from '../app/session.ts';
+import { resolverPlugin } from './resolver.ts';
 
 /**
  * Renders descriptions as React elements. Swagger UI's own Markdown component assigns `innerHTML`, which the
@@ -64,7 +65,7 @@ SwaggerUI({
   deepLinking: true,
   // The default validator is a service at swagger.io.
   validatorUrl: null,
-  plugins: [markdownPlugin, fullListPlugin],
+  plugins: [markdownPlugin, fullListPlugin, resolverPlugin],
   requestInterceptor: authenticate,
   // Keeps the session token out of the displayed curl command.
   showMutatedRequest: false,

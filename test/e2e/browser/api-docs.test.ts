@@ -18,6 +18,11 @@ test('lists every route under the console security policy without contacting ano
   expect(response?.headers()).toMatchObject(buildConsoleHeaders());
   expect(await page.locator('.opblock').count()).toBe(routes.length);
   expect(await tryOperation(page, 'get', '/api/v1/me')).toBe(401);
+  // These come from the schemas that the route refers to.
+  expect(await page.locator('.opblock.is-open .responses-table:not(.live-responses-table)').innerText()).toContain(
+    '"roles"',
+  );
+  expect(await page.locator('.errors-wrapper').count()).toBe(0);
   expect([...origins]).toEqual([server.address]);
 });
 
