@@ -12,16 +12,25 @@ export const sampleSecrets = {
   GIT_READ_TOKEN: readToken,
 };
 
+const toExported = (secrets: typeof sampleSecrets) => ({
+  CREDENTIALS_LEDGER_DB_VALUE: secrets.DB_PASSWORD,
+  CREDENTIALS_CHANNEL_LEDGER_PAGER_VALUE: secrets.PAGER_KEY,
+  CREDENTIALS_CHANNEL_LEDGER_CHAT_VALUE: JSON.stringify({ botToken: secrets.SLACK_BOT }),
+  WEBHOOKS_LEDGER_ALERTS_SECRET: secrets.ALERTS_SECRET,
+  EVIDENCE_SOURCES_LEDGER_METRICS_CREDENTIAL: secrets.METRICS_TOKEN,
+  REPOSITORIES_LEDGER_TOKEN: secrets.GIT_TOKEN,
+  REPOSITORIES_LEDGER_READ_TOKEN: secrets.GIT_READ_TOKEN,
+});
+
 /** The same secrets, by the variables that an export names. */
-export const exportedSecrets = {
-  CREDENTIALS_LEDGER_DB_VALUE: sampleSecrets.DB_PASSWORD,
-  CREDENTIALS_CHANNEL_LEDGER_PAGER_VALUE: sampleSecrets.PAGER_KEY,
-  CREDENTIALS_CHANNEL_LEDGER_CHAT_VALUE: JSON.stringify({ botToken: sampleSecrets.SLACK_BOT }),
-  WEBHOOKS_LEDGER_ALERTS_SECRET: sampleSecrets.ALERTS_SECRET,
-  EVIDENCE_SOURCES_LEDGER_METRICS_CREDENTIAL: sampleSecrets.METRICS_TOKEN,
-  REPOSITORIES_LEDGER_TOKEN: token,
-  REPOSITORIES_LEDGER_READ_TOKEN: readToken,
-};
+export const exportedSecrets = toExported(sampleSecrets);
+
+/** Returns new secrets, by the variables of both the sample and an export. */
+export function rotateSecrets(version: string): Record<string, string> {
+  const rotated = Object.entries(sampleSecrets).map(([variable, secret]) => [variable, `${secret}.${version}`]);
+  const secrets = { ...sampleSecrets, ...Object.fromEntries(rotated) };
+  return { ...secrets, ...toExported(secrets) };
+}
 
 /** Returns a configuration document that fills every section. Its silence ends a month after `now`. */
 export const buildSample = ({ cluster, gitUrl, now }: { cluster: string; gitUrl: string; now: number }): string => `

@@ -254,8 +254,10 @@ export async function startGitHost(name: string, files: Files) {
   const app = new Hono<{ Bindings: HttpBindings }>({ strict: false })
     .use(async (c, next) => {
       const sent = c.req.header('authorization')?.split(' ')[1];
-      if (sent !== token && sent !== readToken) return c.json({ message: 'Bad credentials' }, 401);
-      if (sent === readToken && c.req.method !== 'GET') return c.json({ message: 'Resource not accessible' }, 403);
+      // A rotated token has a version after a dot.
+      const known = sent?.split('.')[0];
+      if (known !== token && known !== readToken) return c.json({ message: 'Bad credentials' }, 401);
+      if (known === readToken && c.req.method !== 'GET') return c.json({ message: 'Resource not accessible' }, 403);
       const key = c.req.method === 'POST' ? (c.req.path.split('/').at(-1) ?? '') : '';
       const fault = faults.get(key);
       faults.delete(key);

@@ -8,18 +8,20 @@ import {
   planConfiguration,
 } from '../../../../src/runtime/local/configuration.ts';
 import { parseConfiguration } from '../../../../src/shared/configuration/parse.ts';
-import { buildSample, exportedSecrets, sampleSecrets } from '../../../support/configuration.ts';
+import { buildSample, rotateSecrets } from '../../../support/configuration.ts';
 import { startGitHost } from '../../../support/fakes/git-host.ts';
 import { createDeploymentClient } from './client.ts';
 
 const deployment = createDeploymentClient(inject('deployed'));
-const secrets: Record<string, string> = { ...sampleSecrets, ...exportedSecrets };
-const readSecret = ({ variable }: { variable: string }) => secrets[variable];
 
 test('an export of every section restores what was deleted, and a second apply changes nothing', async () => {
   const host = await startGitHost('ledger', { 'deploy/app.yaml': '' });
   onTestFinished(host.stop);
-  const token = await deployment.createUser('configuration-owner', 'owner');
+  // A retried test needs a new user and new secrets.
+  const attempt = Date.now().toString(36);
+  let secrets = rotateSecrets(`${attempt}-1`);
+  const readSecret = ({ variable }: { variable: string }) => secrets[variable];
+  const token = await deployment.createUser(`configuration-${attempt}`, 'owner');
   const target = await openTarget(createApiClient({ data: '', server: deployment.address, token }));
   const sample = buildSample({ cluster: 'prod', gitUrl: host.url, now: Date.now() });
   const { document: own } = parseConfiguration(sample, 'sample');
@@ -40,6 +42,8 @@ test('an export of every section restores what was deleted, and a second apply c
   expect(Object.keys(JSON.parse(exported))).toEqual(sectionNames);
   await apply(initial);
   expect(await exportText()).toBe(initial);
+  // Deleting an entry has revoked its secret.
+  secrets = rotateSecrets(`${attempt}-2`);
   await apply(exported);
   expect(await exportText()).toBe(exported);
   expect(await apply(exported)).toBe(0);
