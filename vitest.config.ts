@@ -74,7 +74,8 @@ function listFilteredFiles(): string[] {
 const inProcess = project('in-process', { ...sharedWorkers, include: [inProcessFiles], exclude: listFilteredFiles() });
 
 const endToEnd = [
-  project('e2e/browser', { retry, maxWorkers: 3, hookTimeout: minutes }),
+  // A browser and its server keep a core busy. The time limit only detects hangs, also while an emulator runs beside them.
+  project('e2e/browser', { retry, maxWorkers: 2, testTimeout: 5 * minutes, hookTimeout: 2 * minutes }),
   // These tests mostly wait for the processes that they start.
   project('e2e/cli', { ...sharedWorkers, maxWorkers: availableParallelism() + 1 }),
   project('e2e/cluster', { retry, maxWorkers: 2, maxConcurrency: 2, testTimeout: 3 * minutes }),
@@ -87,7 +88,8 @@ const endToEnd = [
   project('e2e/ministack/deployed', {
     retry,
     maxWorkers: 1,
-    testTimeout: 4 * minutes,
+    // Longer than the waits of a test together, so that a failure names the one that did not end.
+    testTimeout: 7 * minutes,
     globalSetup: ['test/e2e/ministack/deployed/setup.ts'],
     setupFiles: ['test/e2e/ministack/deployed/check-permissions.ts'],
   }),

@@ -12,7 +12,7 @@ test('a question is answered with its evidence, followed up, and turned into an 
   const { page } = await browser.open();
   await signInToConsole(page, server);
   await page.getByRole('link', { name: 'Ask', exact: true }).click();
-  await page.getByLabel('Your question').fill('Why does cart restart?');
+  await page.getByRole('textbox', { name: 'Your question' }).fill('Why does cart restart?');
   await page.getByRole('button', { name: 'Ask', exact: true }).click();
   await page.getByText(`The container ran out of memory. ${markup}`).waitFor();
   await page.getByText(/"memory":"64Mi"/).waitFor();

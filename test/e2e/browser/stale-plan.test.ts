@@ -9,14 +9,13 @@ const staleHash = 'f'.repeat(64);
 test('rejects a decision on a stale plan and shows the new plan', async () => {
   const server = await startDemoServer();
   const approvalRequest = await server.waitForApprovalRequest();
-  const { page } = await browser.open();
+  const { page, writeRequests } = await browser.open();
   await signInToConsole(page, server);
-  // Simulate a page that loaded before the plan was replaced.
-  let serveStalePlan = true;
+  // Simulate a page that learns only from its decision that the plan was replaced.
   await page.route(`**/api/v1/incidents/${approvalRequest.incident}`, async (route) => {
     const response = await route.fetch();
     const body = (await response.json()) as IncidentDetails;
-    if (serveStalePlan) {
+    if (!writeRequests.some(({ path }) => path.endsWith('/decision'))) {
       for (const item of [...body.approvalRequests, ...body.proposals]) item.planHash = staleHash;
       for (const { plan } of body.proposals) plan.title = 'An older plan';
     }
@@ -27,7 +26,6 @@ test('rejects a decision on a stale plan and shows the new plan', async () => {
   await page.getByRole('button', { name: 'Approve' }).click();
   const dialog = page.getByRole('dialog', { name: 'Approve this plan?' });
   const decisionResponse = page.waitForResponse((response) => response.url().endsWith('/decision'));
-  serveStalePlan = false;
   await dialog.getByRole('button', { name: 'Approve' }).click();
   expect((await decisionResponse).status()).toBe(412);
   await dialog.getByText('The plan has changed').waitFor();

@@ -49,7 +49,8 @@ async function saveWorkflowSettings(body: object): Promise<void> {
 }
 
 test('an edited plan is checked again and runs at the scheduled time', async () => {
-  const namespace = 'shop-edited';
+  // A retried test needs a new name.
+  const namespace = `shop-edited-${Date.now().toString(36)}`;
   const original = await openRequest(namespace);
   expect(await post(original, 'edit', { params: { memoryLimit: '300Mi' } })).toMatchObject({ status: 200 });
   expect(await post(original, 'decision', { verdict: 'approved' })).toMatchObject({ status: 409 });
