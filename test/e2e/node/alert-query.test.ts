@@ -152,6 +152,7 @@ test.skipIf(nodeDirectory === undefined)("fixes a latency fault, and verifies it
       ),
     );
   const incident = await findIncident(['waiting']);
+  expect(incident.status, JSON.stringify(incident)).toBe('waiting');
   expect(incident.diagnosis?.findings[0], JSON.stringify(incident)).toMatchObject({
     cause: { id: 'change.preceded-failure' },
     object: { kind: 'Deployment', name: 'quotes' },
