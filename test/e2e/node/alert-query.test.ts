@@ -151,8 +151,8 @@ test.skipIf(nodeDirectory === undefined)("fixes a latency fault, and verifies it
         ({ workload, status }) => workload === 'quotes' && [...statuses, 'escalated', 'closed'].includes(status),
       ),
     );
-  const incident = await findIncident(['waiting']);
-  expect(incident.status, JSON.stringify(incident)).toBe('waiting');
+  // Only its time links the change to the alert, so its revert is an option.
+  const incident = await findIncident(['escalated']);
   expect(incident.diagnosis?.findings[0], JSON.stringify(incident)).toMatchObject({
     cause: { id: 'change.preceded-failure' },
     object: { kind: 'Deployment', name: 'quotes' },
@@ -166,8 +166,9 @@ test.skipIf(nodeDirectory === undefined)("fixes a latency fault, and verifies it
     link: expect.stringContaining(`http://${prometheus}/graph?g0.expr=rate`),
   });
 
+  await mendgate('incidents', 'plan', incident.id);
   const request = await waitFor('a plan', async () => (await api.call('list-approvals', { query: {} })).items[0]);
-  await mendgate('approve', request.code, '--yes');
+  await mendgate('approve', request.code, '--yes', '--confirm');
   expect(await findIncident(['recovered'])).toMatchObject({ status: 'recovered' });
   const { remediations, alerts } = await getDetails();
   expect(remediations[0]?.reason).toContain('The fault showed in the query of the alert "SlowQuotes"');
