@@ -123,8 +123,17 @@ test.skipIf(nodeDirectory === undefined)(
         body: JSON.stringify({ version: '4', alerts: [{ ...alert, status }] }),
       });
     await notify('firing');
+    // Nothing is logged, so only its time links the change to the alert, and its revert is an option.
+    const incident = await waitFor('the diagnosis', async () =>
+      (await api.call('list-incidents', { query: {} })).items.find(({ status }) => status !== 'open'),
+    );
+    expect(incident.status, JSON.stringify(incident)).toBe('escalated');
+    await mendgate('incidents', 'plan', incident.id);
     const request = await waitFor('a plan', async () => (await api.call('list-approvals', { query: {} })).items[0]);
-    const [secondsWith] = await Promise.all([measureRecovery(url), mendgate('approve', request.code, '--yes')]);
+    const [secondsWith] = await Promise.all([
+      measureRecovery(url),
+      mendgate('approve', request.code, '--yes', '--confirm'),
+    ]);
     expect(secondsWith).toBeLessThan(secondsWithout + toleranceSeconds);
 
     await notify('resolved');
