@@ -18,6 +18,7 @@ import { keys } from '../platform/store/keys.ts';
 import { queueReconciliation } from '../platform/store/outbox.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { anyRequest, createItem, schemas, updateItem } from '../platform/store/schemas.ts';
+import { findUserChange } from '../user-steps/withdrawn.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 /**
@@ -46,9 +47,10 @@ export const replan = defineStep({
     const failure = episodes.findLast((episode) => episode.remediation === input.remediation && hasFailed(episode));
     const isRetry = failure?.id === proposed.id;
     const { source, reason } = initial.remediation.value;
-    // A plan that was withdrawn after a user had reported it was never tried.
     const request = approvalRequest?.value;
-    const isUntried = request?.kind === 'user_steps' && request.status === 'superseded' && request.report !== undefined;
+    const isWithdrawn = request?.kind === 'user_steps' && request.status === 'superseded' && !!request.withdrawnBecause;
+    // A plan that was withdrawn after a user had reported it was never tried.
+    const isUntried = isWithdrawn && request.report !== undefined;
     const isSameAttempt = chosen !== undefined || isUntried;
     const options: RebuildOptions = {
       incident: initial.incident.value,
@@ -61,15 +63,19 @@ export const replan = defineStep({
       failure,
       now,
     };
-    const result: RebuildResult = revised ? { proposal: revised } : await rebuild(ports, options, source);
+    const rebuilt: RebuildResult = revised ? { proposal: revised } : await rebuild(ports, options, source);
+    // This look comes last, so that it sees every change that the new plan has seen.
+    const change = isWithdrawn && (await findUserChange(ports, proposed, request, now));
+    const result = change === 'run' ? { refused: 'withdrawn because a user has run it', isResolved: true } : rebuilt;
     return commit<{ branch: 'planned' | 'none' }>(
       store,
       { tenant, incident, receipt: getStepIdempotencyKey('replan', input) },
       async () => {
         const context = await loadRemediationContext(store, input);
         if ('refused' in result) {
-          const isFixedByEdit = result.isResolved && approvalRequest?.value.withdrawnBecause !== undefined;
-          const noticed = isFixedByEdit && (await buildNoticedFix(store, context.incident, fromStep('replan', now)));
+          // Symptoms can outlast a fix, so only its verification can tell whether an edit has helped.
+          const mayBeFixed = change === 'edited' || (result.isResolved && request?.withdrawnBecause !== undefined);
+          const noticed = mayBeFixed && (await buildNoticedFix(store, context.incident, fromStep('replan', now)));
           if (noticed) return { output: { branch: 'none' }, ...noticed };
           const next = describeRefusal(context.remediation.value, result);
           return {

@@ -3,7 +3,7 @@ import { createAws } from '../../../src/adapters/aws-resources/accounts.ts';
 import { resolvePayload } from '../../../src/adapters/demo/alerts.ts';
 import { buildAppTemplate, type Scenario } from '../../../src/adapters/demo/index.ts';
 import { AwsActionId } from '../../../src/contracts/aws/changes.ts';
-import { toInstant, toMillis } from '../../../src/contracts/common/time.ts';
+import { addSeconds, secondsBetween, toInstant, toMillis } from '../../../src/contracts/common/time.ts';
 import { withRedactionKey } from '../../../src/core/platform/common/evidence-redactor.ts';
 import { recordChanges } from '../../../src/core/steps/record-changes.ts';
 import { createLocalClusters } from '../../../src/runtime/local/clusters.ts';
@@ -28,6 +28,16 @@ export interface ReleasedResource {
   setAlert(isFiring: boolean): Promise<unknown>;
   /** Runs a scheduled read of the change history. */
   record(): Promise<unknown>;
+}
+
+/** Lets time pass, while the history is recorded each minute or, in a long period, about ten times. */
+export async function pass({ server, record }: ReleasedResource, minutes: number): Promise<void> {
+  const end = addSeconds(server.now(), 60 * minutes);
+  while (server.now() < end) {
+    server.advance(Math.min(secondsBetween(server.now(), end), 60 * Math.ceil(minutes / 10)));
+    await record();
+    await server.drain();
+  }
 }
 
 const headers = { 'x-mendgate-key': webhookSecret, authorization: `Bearer ${webhookSecret}` };

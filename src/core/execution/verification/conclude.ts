@@ -13,6 +13,7 @@ import {
   mayHaveHelped,
   type Verification,
 } from '../../../contracts/remediation/verification.ts';
+import { reportedFixActionId } from '../../../views/incidents/fix-report.ts';
 import { hasEndedByItself } from './credit.ts';
 import { canWatch } from './measure.ts';
 import { recheckSeconds } from './schedule.ts';
@@ -122,7 +123,9 @@ const recover = (plan: Plan, verification: Verification): Omit<Conclusion, 'next
 /** Returns the outcome of a remediation whose symptoms have ended. */
 function toRecovered(plan: Plan, verification: Verification): Partial<Remediation> {
   const credit = plan.remainingCause === undefined ? 'fixed' : 'mitigated';
-  const recovery: Recovery = hasEndedByItself(verification) ? 'unrelated' : credit;
+  const recovery: Recovery = hasEndedByItself(verification, plan.action.id === reportedFixActionId)
+    ? 'unrelated'
+    : credit;
   const note = {
     fixed: '',
     mitigated: ` It is only mitigated: ${plan.remainingCause}.`,

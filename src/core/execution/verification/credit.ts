@@ -9,8 +9,12 @@ import { isBad, selectBefore, selectFailure, selectLastRun, sumSeconds, sumTotal
 /** A failure that goes on for this long after a fix has taken effect was not ended by it. */
 const outlastingSeconds = 40;
 
-/** Whether the measurements show that the failure ended before the fix, or well after it. */
-export function hasEndedByItself(evidence: RecoveryEvidence): boolean {
+/**
+ * Whether the measurements show that the failure ended before the fix, or well after it.
+ *
+ * @param wasMadeEarlier - Set if the fix was made at an unknown time before its verification began.
+ */
+export function hasEndedByItself(evidence: RecoveryEvidence, wasMadeEarlier = false): boolean {
   const { rollout, hasBacklog, otherFix, indicators } = evidence;
   const isDelayExplained =
     hasBacklog ||
@@ -27,9 +31,8 @@ export function hasEndedByItself(evidence: RecoveryEvidence): boolean {
   const requests = selectWork(symptoms).filter(({ indicator }) => indicator.kind === 'requests');
   const prompt = requests.length > 0 ? requests : select('errors');
   if (prompt.length === 0) return false;
-  return (
-    prompt.every((course) => hadEndedBefore(course, evidence)) || (!isDelayExplained && prompt.every(hasOutlastedFix))
-  );
+  if (!isDelayExplained && prompt.every(hasOutlastedFix)) return true;
+  return !wasMadeEarlier && prompt.every((course) => hadEndedBefore(course, evidence));
 }
 
 /** Whether the time just before the fix would have passed the rule. */

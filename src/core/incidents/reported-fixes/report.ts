@@ -65,7 +65,7 @@ export async function buildFixReport(
 }
 
 /**
- * Starts to verify an edit that has made the incident's only plan stale, and has ended its finding.
+ * Starts to verify a user's change that has taken the place of the incident's only plan.
  *
  * @returns Undefined if the incident has other plans in progress.
  */

@@ -2,7 +2,7 @@
 // One resource has several faulty releases in a row. Each must get its own cause, plan and verdict.
 import { describe, expect, test } from 'vitest';
 import { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
-import { addSeconds, compareByTime, secondsBetween } from '../../../../src/contracts/common/time.ts';
+import { compareByTime, secondsBetween } from '../../../../src/contracts/common/time.ts';
 import { hasEnded, isSettled } from '../../../../src/contracts/incidents/lifecycle.ts';
 import { hasFailed } from '../../../../src/contracts/learning/episode.ts';
 import { isHealthyAgain } from '../../../../src/contracts/remediation/remediation.ts';
@@ -11,6 +11,7 @@ import { loadEpisodes } from '../../../../src/core/learning/memory.ts';
 import type { PendingRequest } from '../../../support/server/pending-approvals.ts';
 import {
   type Fault,
+  pass,
   type ReleasedResource,
   startFunction,
   startService,
@@ -21,16 +22,6 @@ import { findPendingApproval, tenant } from '../../../support/server/test-server
 
 /** A faulty release, who undoes it, and how many minutes the resource has been healthy before it. */
 type Round = [fault: Fault, undoneBy: 'mendgate' | 'team' | 'team, after a rejection', healthyMinutes: number];
-
-/** Lets time pass, while the history is recorded each minute or, in a long period, about ten times. */
-async function pass({ server, record }: ReleasedResource, minutes: number): Promise<void> {
-  const end = addSeconds(server.now(), 60 * minutes);
-  while (server.now() < end) {
-    server.advance(Math.min(secondsBetween(server.now(), end), 60 * Math.ceil(minutes / 10)));
-    await record();
-    await server.drain();
-  }
-}
 
 const findLatestIncident = async ({ server }: ReleasedResource) =>
   (await server.incidents())
