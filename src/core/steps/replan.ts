@@ -65,7 +65,7 @@ export const replan = defineStep({
     };
     const rebuilt: RebuildResult = revised ? { proposal: revised } : await rebuild(ports, options, source);
     // This look comes last, so that it sees every change that the new plan has seen.
-    const change = isWithdrawn && (await findUserChange(ports, proposed, request, now));
+    const change = isWithdrawn && source.type === 'finding' && (await findUserChange(ports, proposed, request));
     const result = change === 'run' ? { refused: 'withdrawn because a user has run it', isResolved: true } : rebuilt;
     return commit<{ branch: 'planned' | 'none' }>(
       store,
@@ -75,7 +75,8 @@ export const replan = defineStep({
         if ('refused' in result) {
           // Symptoms can outlast a fix, so only its verification can tell whether an edit has helped.
           const mayBeFixed = change === 'edited' || (result.isResolved && request?.withdrawnBecause !== undefined);
-          const noticed = mayBeFixed && (await buildNoticedFix(store, context.incident, fromStep('replan', now)));
+          const noticed =
+            mayBeFixed && (await buildNoticedFix(store, context.incident, proposed.attempt, fromStep('replan', now)));
           if (noticed) return { output: { branch: 'none' }, ...noticed };
           const next = describeRefusal(context.remediation.value, result);
           return {

@@ -66,7 +66,7 @@ async function observeChange(step: AwsStep, { ports, proposal, direction }: Obse
   if (difference === undefined) return { is: 'waiting' };
   // The command may have made a copy, such as a new version, whose name the plan could not know.
   const isUncertain = resource.gaps.length > 0 || listChangeReferences(step.ref.kind, change).length > 0;
-  return isUncertain ? { is: 'unknown' } : { is: 'stale', message: difference };
+  return isUncertain ? { is: 'unknown' } : { is: 'stale', message: difference, isEdited: true };
 }
 
 async function readTarget(step: AwsStep, { ports, attribution }: ExecutionContext) {

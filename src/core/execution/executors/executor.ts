@@ -43,12 +43,13 @@ export interface ObserveContext extends Pick<DryRunContext, 'proposal' | 'index'
 
 /**
  * Whether a target shows a step. `waiting` means that the step could still run, and `stale` that it no longer can.
- * `unknown` means that Mendgate cannot see the step, and `unreadable` that a read has failed.
+ * `unknown` means that Mendgate cannot see the step, and `unreadable` that a read has failed. `isEdited` tells a target
+ * that somebody has written from one that is gone or has stopped.
  */
 export type StepState =
   | { is: 'applied'; output?: StepOutput }
   | { is: 'waiting' | 'unknown' | 'unreadable' }
-  | { is: 'stale'; message: string };
+  | { is: 'stale'; message: string; isEdited?: true };
 
 /** The result of one call to an executor. */
 export interface StepResult {

@@ -38,7 +38,7 @@ export const gitExecutor: Executor<GitStep> = {
       readDeployedObject(await openForReading(context), ref),
     );
     if (absent) return { is: 'stale', message: `${formatNames(absent)} no longer exists` };
-    if (edited) return { is: 'stale', message: `${formatNames(edited)} was edited in another way` };
+    if (edited) return { is: 'stale', message: `${formatNames(edited)} was edited in another way`, isEdited: true };
     return { is: (isRevert ? planned : original) ? 'waiting' : 'applied' };
   },
   async execute(step, context) {

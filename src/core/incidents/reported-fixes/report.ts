@@ -60,37 +60,39 @@ export async function buildFixReport(
     );
   for (const { proposal } of pending) await assertCoversPlan(store, approver.value, { tenant, incident: id, proposal });
 
-  const start = await buildStart(store, stored, records, { by: user.id, note }, origin);
+  const start = await buildStart(store, stored, records, { claim: { by: user.id, note } }, origin);
   return combine({ writes: [checkUnchanged(approver)] }, start);
 }
 
 /**
  * Starts to verify a user's change that has taken the place of the incident's only plan.
  *
+ * @param attempt - That of the plan, so that a series of faulty changes reaches the limit of attempts.
  * @returns Undefined if the incident has other plans in progress.
  */
 export async function buildNoticedFix(
   store: Store,
   stored: Stored<Incident>,
+  attempt: number,
   origin: Origin,
 ): Promise<Transition | undefined> {
   const records = await loadControlRecords(store, stored.value);
   if (records.remediations.filter(({ status }) => status !== 'ended').length > 1) return undefined;
-  return buildStart(store, stored, records, undefined, origin);
+  return buildStart(store, stored, records, { attempt }, origin);
 }
 
 async function buildStart(
   store: Store,
   stored: Stored<Incident>,
   records: ControlRecords,
-  claim: Claim | undefined,
+  { claim, attempt = 1 }: { claim?: Claim; attempt?: number },
   origin: Origin,
 ): Promise<Transition> {
   const incident = stored.value;
   const { id, status, remediations, closedAt, closedAs } = incident;
   const remediation = deriveId(id, 'report', stored.rev);
   const proposal = createProposal(
-    { incident, remediation, now: origin.at },
+    { incident, remediation, attempt, now: origin.at },
     { plan: buildReportedPlan(records, claim), isSimulated: isSimulatedIncident(incident) },
   );
   const by = claim?.by ?? 'a user';

@@ -354,6 +354,15 @@ test('without an executor role, a fix is suggested with the action that it needs
   });
 });
 
+test('the deletion of the target of a suggestion is not verified as a fix', async () => {
+  const database = createDatabase();
+  const server = await start(database, { actions: [] });
+  await server.until('a suggestion', () => findPendingApproval(server));
+  Object.assign(database.operations, { DescribeDBInstances: () => ({ DBInstances: {} }) });
+  expect((await server.finish()).status).toBe('escalated');
+  expect(server.published.filter(({ event }) => event === 'remediation_opened')).toHaveLength(1);
+});
+
 test.each([{ DbiResourceId: 'db-2' }, { PendingModifiedValues: { EngineVersion: '17' } }, { AllocatedStorage: 500 }])(
   'nothing is written if the instance changes to %o before approval',
   async (change) => {

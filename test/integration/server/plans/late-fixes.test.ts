@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest';
 import { isHealthyAgain } from '../../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
+import type { PendingRequest } from '../../../support/server/pending-approvals.ts';
 import {
   pass,
   type ReleasedResource,
@@ -33,6 +34,12 @@ async function suggestFix(resource: ReleasedResource) {
 
 const listEvents = ({ server }: ReleasedResource, name: string) =>
   server.published.filter(({ event }) => event === name);
+
+const untilNextRequest = ({ server }: ReleasedResource, previous: PendingRequest) =>
+  server.until('the next suggestion', async () => {
+    const request = await findPendingApproval(server);
+    return request?.id === previous.id ? undefined : request;
+  });
 
 const resources = {
   'a function': () => startFunction(),
@@ -68,14 +75,24 @@ test.for(['a function', 'a table', 'a Deployment'] as const)(
   'another faulty value in place of the suggested fix of %s gets a verdict, and then a plan of its own',
   async (name) => {
     const resource = await resources[name]();
-    const { server } = resource;
     const first = await suggestFix(resource);
     resource.release('second');
-    await server.until('the next suggestion', async () => {
-      const request = await findPendingApproval(server);
-      return request?.id === first.id ? undefined : request;
-    });
+    await untilNextRequest(resource, first);
     expect(listEvents(resource, 'verification_completed')).toMatchObject([{ detail: { verdict: 'still_failing' } }]);
     expect(listEvents(resource, 'incident_escalated')).toEqual([]);
   },
 );
+
+test('a series of faulty values reaches the limit of attempts', async () => {
+  const resource = await startTable();
+  const { server } = resource;
+  const { maxAttempts } = (await server.ports.settings.read(tenant, 'workflow')).value;
+  let request = await suggestFix(resource);
+  for (let attempt = 1; attempt < maxAttempts; attempt++) {
+    resource.release(attempt % 2 ? 'second' : 'first');
+    request = await untilNextRequest(resource, request);
+  }
+  resource.release(maxAttempts % 2 ? 'second' : 'first');
+  expect((await server.until('the end', () => findEndedIncident(server))).status).toBe('escalated');
+  expect(listEvents(resource, 'approval_requested')).toHaveLength(maxAttempts);
+});

@@ -55,7 +55,8 @@ export const createExecutor: Executor<CreateStep> = {
       (step) => step.type === 'kubernetes.delete' && step.uid === object?.metadata.uid,
     );
     if (object === undefined || isOld) return { is: 'waiting' };
-    if (!isOwn) return { is: 'stale', message: `another client has already created ${formatName(ref)}` };
+    if (!isOwn)
+      return { is: 'stale', message: `another client has already created ${formatName(ref)}`, isEdited: true };
     return { is: 'applied', output: { contentHash: hashContent(object) } };
   },
 
@@ -109,7 +110,7 @@ export const deleteExecutor: Executor<DeleteStep> = {
     // Verification reports an object that stays. A pod that is deleted by force was terminating before.
     if (!isSame || (object.metadata.deletionTimestamp && !step.isForced)) return { is: 'applied' };
     const edit = describeEdit(step, object);
-    return edit === undefined ? { is: 'waiting' } : { is: 'stale', message: edit };
+    return edit === undefined ? { is: 'waiting' } : { is: 'stale', message: edit, isEdited: true };
   },
 
   execute: (step, context) => removeObject(step, context, (object) => findObjection(step, object)),

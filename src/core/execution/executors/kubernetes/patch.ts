@@ -129,7 +129,7 @@ async function observePatch(stored: PatchStep, context: ObserveContext): Promise
     return { is: 'stale', message: `${name} was deleted or replaced` };
   if (isPatchApplied(live, step, context.direction)) return { is: 'applied' };
   const canRun = context.direction === 'forward' ? passesPatchTests(live, step.patch) : canRollBack(live, step);
-  return canRun ? { is: 'waiting' } : { is: 'stale', message: `${name} was edited in another way` };
+  return canRun ? { is: 'waiting' } : { is: 'stale', message: `${name} was edited in another way`, isEdited: true };
 }
 
 async function applyPatch(
