@@ -171,7 +171,9 @@ test.skipIf(nodeDirectory === undefined)("fixes a latency fault, and verifies it
   await mendgate('approve', request.code, '--yes', '--confirm');
   expect(await findIncident(['recovered'])).toMatchObject({ status: 'recovered' });
   const { remediations, alerts } = await getDetails();
-  expect(remediations[0]?.reason).toContain('The fault showed in the query of the alert "SlowQuotes"');
+  expect(remediations.find(({ outcome }) => outcome === 'recovered')?.reason).toContain(
+    'The fault showed in the query of the alert "SlowQuotes"',
+  );
   expect(alerts[0]).not.toHaveProperty('resolvedAt');
   const cache = '-o=jsonpath={.spec.template.spec.containers[0].env[0].value}';
   expect(await kubectl('get', '-n', namespace, 'deployment/quotes', cache)).toBe('on');
