@@ -1,9 +1,11 @@
 // @module-tag slow
 // A user changes the target of a suggested plan, and its symptoms still show when Mendgate plans again.
 import { expect, test } from 'vitest';
+import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { isHealthyAgain } from '../../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import type { PendingRequest } from '../../../support/server/pending-approvals.ts';
+import { breakWeb, withSteps } from '../../../support/server/plans.ts';
 import {
   pass,
   type ReleasedResource,
@@ -13,6 +15,7 @@ import {
   startWorkload,
 } from '../../../support/server/released-resources.ts';
 import { findEndedIncident, findPendingApproval, tenant } from '../../../support/server/test-server.ts';
+import { inAssistantMode, startUserStepServer } from '../../../support/server/user-steps.ts';
 
 async function suggestFix(resource: ReleasedResource) {
   const { server } = resource;
@@ -95,4 +98,42 @@ test('a series of faulty values reaches the limit of attempts', async () => {
   resource.release(maxAttempts % 2 ? 'second' : 'first');
   expect((await server.until('the end', () => findEndedIncident(server))).status).toBe('escalated');
   expect(listEvents(resource, 'approval_requested')).toHaveLength(maxAttempts);
+});
+
+test('a report does not stand in for a late fix if the last read of its target fails', async () => {
+  let isDown = false;
+  const timeOut = () => Promise.reject(new MendgateError('Unavailable', 'the request timed out', 'Try again.'));
+  const server = await startUserStepServer({
+    config: inAssistantMode,
+    wrapPorts: (ports) => ({
+      ...ports,
+      clusters: {
+        open: async (...args) => ({ ...(await ports.clusters.open(...args)), ...(isDown && { get: timeOut }) }),
+      },
+    }),
+  });
+  const request = await server.openApprovalRequest();
+  await server.report(request, 'ada');
+  await server.until('the withdrawal', async () => server.listEvents('plan_invalidated')[0]);
+  isDown = true;
+  const count = server.published.length;
+  await server.until('the next decision', async () =>
+    server.published.slice(count).find(({ event }) => event.startsWith('plan_')),
+  );
+  isDown = false;
+  expect((await server.untilNextRequest(request)).kind).toBe('suggestion');
+  expect(server.listEvents('verification_completed')).toEqual([]);
+});
+
+test('a harmful fix that is still in place after its undo was reported is not verified again as a late fix', async () => {
+  const server = await startUserStepServer({
+    config: inAssistantMode,
+    wrapPorts: (ports) => withSteps(ports, breakWeb),
+  });
+  const request = await server.openApprovalRequest();
+  await server.runSteps(request);
+  await server.report(await server.untilNextRequest(request), 'ada');
+  const { status, reason } = await server.untilEnded();
+  expect([status, reason]).toEqual(['escalated', expect.stringContaining('Still in effect: "Patch Deployment web"')]);
+  expect(server.listEvents('verification_completed')).toMatchObject([{ detail: { verdict: 'worse' } }]);
 });
