@@ -49,7 +49,7 @@ async function isOwn({ release, gitOps }: LatestRelease, beganAt: Instant): Prom
  * Finds the pipeline's release in a read that begins after this call, and waits for its verdict. It keeps waiting while the
  * server restarts.
  *
- * @throws MendgateError `Unavailable` if the time is up.
+ * @throws MendgateError `Unavailable` if the time is up, or `InvalidInput` if the resource does not appear.
  */
 export async function waitForVerdict(client: Client, wait: VerdictWait): Promise<VerdictResult> {
   const { cluster, resource, since, appearSeconds, timeoutSeconds, onStage } = wait;
@@ -70,7 +70,7 @@ export async function waitForVerdict(client: Client, wait: VerdictWait): Promise
         throw new MendgateError(
           'Unavailable',
           `there is no verdict after ${timeoutSeconds} seconds: ${obstacle}`,
-          'Mendgate keeps measuring. Look up the verdict with `mendgate deployments list`, or raise --timeout.',
+          'Look up the verdict later with `mendgate deployments list`, or raise --timeout.',
         );
       await sleep(Math.min(delay, deadline - Date.now()));
     }
@@ -92,7 +92,10 @@ export async function waitForVerdict(client: Client, wait: VerdictWait): Promise
       if (release && isSince(release, since ?? beganAt)) return { release };
       if (release && since === undefined && (await isOwn(latest, beganAt)))
         return { release, isPresumed: latest.gitOps === undefined };
-      if (secondsBetween(beganAt, readAfter) >= appearSeconds) return { previous: release };
+      const hasWaited = secondsBetween(beganAt, readAfter) >= appearSeconds;
+      if (hasWaited && latest.isMissing)
+        throw new MendgateError('InvalidInput', `${resource.name} was not found`, 'Check its name and its location.');
+      if (hasWaited) return { previous: release };
       [readAfter, obstacle] = [undefined, 'there is no new release'];
       return void onStage?.('no_release');
     });
@@ -109,11 +112,16 @@ export async function waitForVerdict(client: Client, wait: VerdictWait): Promise
 
   const found = await findRelease();
   if (found.release === undefined) return found;
-  const release = await awaitVerdict(found.release);
-  if (!found.isPresumed || release.reason !== 'superseded') return { release };
-  // Other tools deploy with a delay too, and then the release that arrives is the pipeline's own.
-  const { release: later = release } = await findRelease();
-  return {
-    release: secondsBetween(beganAt ?? later.at, later.at) <= appearSeconds ? await awaitVerdict(later) : release,
-  };
+  let own = await awaitVerdict(found.release);
+  let latest = own;
+  while (latest.reason === 'superseded') {
+    const { release: later = latest } = await findRelease();
+    if (later.id === latest.id) break;
+    latest = await awaitVerdict(later);
+    // Other tools deploy with a delay too, and then the release that arrives is the pipeline's own.
+    const hasArrived = found.isPresumed && secondsBetween(beganAt ?? later.at, later.at) <= appearSeconds;
+    if (hasArrived && own.id === found.release.id) own = latest;
+  }
+  // What has replaced a release usually contains it, so the two share the verdict `worse`.
+  return { release: latest.verdict === 'worse' ? latest : own };
 }

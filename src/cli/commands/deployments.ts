@@ -174,7 +174,7 @@ function printVerdict(result: VerdictResult): void {
 const describePrevious = (release: JudgedRelease | undefined): string =>
   release
     ? `The latest one, ${release.id}, is from ${formatMinute(release.at)}. ${sanitizeLine(describeVerdict(release))} If it is yours, set --since to the time at which your deployment began.`
-    : 'No earlier one is known either, so check the name. The first deployment of a resource has no verdict.';
+    : 'No earlier one is known either. The first deployment of a resource has no verdict.';
 
 function printRelease(release: JudgedRelease): void {
   const { id, resource, at, changes, incident, resolvedAt, verification } = release;

@@ -30,6 +30,7 @@ const LatestRelease = z.strictObject({
   is: z.enum(['reading', 'unreadable', 'read']).describe('Whether the resource has been read after `readAfter`.'),
   reason: z.string().optional().describe('Why it is `unreadable`. Mendgate keeps trying.'),
   release: JudgedRelease.optional().describe('Once it is `read`, its latest release, which can be an old one.'),
+  isMissing: z.literal(true).optional().describe('Set if the read has not found the resource.'),
   gitOps: z
     .strictObject({ commit: z.string().optional() })
     .optional()

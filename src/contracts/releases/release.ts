@@ -12,6 +12,7 @@ const text = z.string();
  * Why a release is `worse`:
  * - `requests`: clearly more requests fail, or are slow, than before it.
  * - `rejections`: it rejects requests that it served before, such as with the status 404.
+ * - `silence`: it no longer answers any request. If that may have another cause, it is `not_measured` for this reason.
  * - `rollout`: its pods or tasks crash, or do not become ready.
  *
  * Why it is `not_measured`:
@@ -32,6 +33,7 @@ const text = z.string();
 export const ReleaseReason = z.enum([
   'requests',
   'rejections',
+  'silence',
   'rollout',
   'no_metrics',
   'no_traffic',
@@ -131,6 +133,8 @@ export const ReleaseTask = z.discriminatedUnion('type', [
     resource: Resource,
     wantedAt: Instant,
     readAt: Instant.optional(),
+    /** Set if that read has not found the resource. */
+    isMissing: z.boolean().optional(),
     failure: z.strictObject({ at: Instant, reason: text }).optional(),
   }),
   /** A run is working on the other tasks. */

@@ -26,6 +26,9 @@ export const Measurement = z.strictObject({
 });
 export type Measurement = z.infer<typeof Measurement>;
 
+/** Starts the ID of an indicator whose failures are the requests that a released service rejects. */
+export const rejectionsPrefix = 'rejections of ';
+
 /** One thing that is measured before and after a fix. */
 export const Indicator = z.strictObject({
   id: z.string(),
@@ -36,7 +39,8 @@ export const Indicator = z.strictObject({
   resource: Resource.optional(),
   /**
    * - A `trend`, such as the use of memory, has a period of its own, so only its latest measurement must be good.
-   * - `traffic` is unknown while routes are silent. That withholds a recovery, and hides no failure.
+   * - `traffic` is unknown while routes are silent. That withholds a recovery, and hides no failure. It is bad if a
+   *   release answers no request at all.
    */
   kind: z.enum(['availability', 'cause', 'requests', 'errors', 'metric', 'check', 'alert', 'trend', 'traffic']),
   /**
@@ -125,7 +129,7 @@ export const Assessment = z.strictObject({
    * - A fix that `looks_healthy` is `confirming` while it can still become `recovered`.
    * - With `other_fault`, the fix has done its part, and another fault goes on.
    * - A fix is `still_failing` after a `relapse` if it had recovered or looked healthy, and has lost that verdict.
-   * - A fix keeps its verdict if a later change has `reintroduced` the fault.
+   * - A fix keeps its verdict if a later change has `reintroduced` the fault. Without one, it is `unverified`.
    * - A fix is `unverified` if a user, or a recovery after "Still failing", has `overturned` its verdict.
    */
   reason: z

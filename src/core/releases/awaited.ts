@@ -5,8 +5,9 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { isAwsResource, type Resource } from '../../contracts/common/resource.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { JudgedRelease } from '../../contracts/releases/release.ts';
+import { longRunningKinds } from '../evidence/cluster/workloads/kinds.ts';
 import { isGitOpsManager } from '../evidence/history/authors.ts';
-import { compareResource } from '../evidence/history/aws/compare.ts';
+import { compareResource, loadBaseline } from '../evidence/history/aws/compare.ts';
 import type { HistoryRef } from '../evidence/history/list-changes.ts';
 import { recordCluster } from '../evidence/history/record-cluster.ts';
 import type { Ports } from '../platform/ports/ports.ts';
@@ -28,7 +29,7 @@ export interface AwaitedQuery extends HistoryRef {
 export type AwaitedRelease =
   | { is: 'reading' }
   | { is: 'unreadable'; reason: string }
-  | { is: 'read'; release: JudgedRelease | undefined; gitOps?: { commit: string | undefined } };
+  | { is: 'read'; release: JudgedRelease | undefined; isMissing?: true; gitOps?: { commit: string | undefined } };
 
 /** In each cluster or Region. */
 const maxAwaited = 200;
@@ -58,7 +59,7 @@ export async function findAwaitedRelease(
   const key = keys.releaseTask(tenant, cluster, 'read', getResourceId(cluster, resource));
   const stored = await loadItem(store, schemas.releaseTask, key);
   const task = stored?.value.type === 'read' ? stored.value : undefined;
-  if (task?.readAt !== undefined && task.readAt >= since) return findLatest(store, query);
+  if (task?.readAt !== undefined && task.readAt >= since) return findLatest(store, query, task.isMissing);
   if (task !== undefined && task.readAt === undefined && task.wantedAt >= since)
     return task.failure ? { is: 'unreadable', reason: task.failure.reason } : { is: 'reading' };
   if (task === undefined && (await loadTasks(store, query)).reads.length >= maxAwaited)
@@ -73,7 +74,7 @@ export async function findAwaitedRelease(
 }
 
 /** A read of a cluster succeeds even if one kind could not be listed. */
-async function findLatest(store: Store, query: AwaitedQuery): Promise<AwaitedRelease> {
+async function findLatest(store: Store, query: AwaitedQuery, isMissing = false): Promise<AwaitedRelease> {
   const { tenant, cluster, resource } = query;
   const latest = (await loadLatestRelease(store, query, resource))?.value;
   const recording = isAwsResource(resource)
@@ -87,7 +88,12 @@ async function findLatest(store: Store, query: AwaitedQuery): Promise<AwaitedRel
   const changes = await Promise.all(latest?.changes.map((ref) => loadChange(store, query, ref)) ?? []);
   const isSynced = changes.some((item) => isGitOpsManager(item?.value.change.by));
   const release = latest && (await toJudgedRelease(store, latest));
-  return { is: 'read', release, ...(isSynced && { gitOps: { commit: latest?.commit } }) };
+  return {
+    is: 'read',
+    release,
+    ...(isMissing && { isMissing }),
+    ...(isSynced && { gitOps: { commit: latest?.commit } }),
+  };
 }
 
 /** Whether a requested read is to be made now. */
@@ -106,17 +112,14 @@ export const hasExpired = ({ value }: TaskOf<'read'>, now: Instant): boolean =>
  */
 export async function recordAwaited(run: Run, resource: Resource): Promise<boolean> {
   const { ports, tenant, cluster, region, settings } = run;
-  const { store, clock, aws } = ports;
+  const { store } = ports;
   const recording = await loadItem(store, schemas.recording, keys.recording(tenant, cluster));
   if (recording?.value.since === undefined) {
     if (recording?.value.unread === undefined || recording.value.leaseUntil !== undefined) return false;
     throw new MendgateError('Unavailable', 'no change has been recorded yet', 'Run `mendgate doctor`.');
   }
   if (region !== undefined) {
-    const reader = await aws.open({ region, isOwnAccount: true }, 'reader', { session }, { priority: 'background' });
-    const key = (await aws.getRedactionKey?.()) ?? '';
-    const context = { store, clock, tenant, cluster, reader, key, location: { account: reader.id, region } };
-    const { writes } = await compareResource(context, AwsRef.parse(resource));
+    const { writes } = await compareResource(await openRegion(run, region), AwsRef.parse(resource));
     return writes.length === 0 || (await store.write(writes)).ok;
   }
   const { namespace = '' } = resource;
@@ -131,4 +134,22 @@ export async function recordAwaited(run: Run, resource: Resource): Promise<boole
   // Like the read for an incident, this one also compares the objects that change too often for scheduled reads.
   const request = { tenant, cluster, client, settings, recording, namespaces, only: [namespace], isForIncident: true };
   return (await recordCluster(ports, request)) !== 'busy';
+}
+
+/** Whether the history has a resource, as of its latest read. */
+export async function isInHistory(run: Run, resource: Resource): Promise<boolean> {
+  const { ports, tenant, cluster, region } = run;
+  if (region !== undefined)
+    return (await loadBaseline(await openRegion(run, region), AwsRef.parse(resource))) !== undefined;
+  const { namespace = '', name } = resource;
+  for (const kind of longRunningKinds)
+    if (await loadItem(ports.store, schemas.baseline, keys.baseline(tenant, cluster, namespace, kind, name)))
+      return true;
+  return false;
+}
+
+async function openRegion({ ports: { store, clock, aws }, tenant, cluster }: Run, region: string) {
+  const reader = await aws.open({ region, isOwnAccount: true }, 'reader', { session }, { priority: 'background' });
+  const key = (await aws.getRedactionKey?.()) ?? '';
+  return { store, clock, tenant, cluster, reader, key, location: { account: reader.id, region } };
 }

@@ -25,6 +25,7 @@ import { toVerificationView } from '../incidents/verification-views.ts';
 import type { Aws } from '../platform/ports/aws.ts';
 import { deriveId, hashJson } from '../platform/store/hash.ts';
 import { recordAwaited } from './awaited.ts';
+import { loadLatestRelease } from './records.ts';
 import { type Run, session } from './run.ts';
 import { isHealthyAgain, judgeRelease } from './verdict.ts';
 
@@ -56,6 +57,7 @@ export async function checkRelease(
   // Retention would delete it with its alert still firing.
   if (secondsBetween(release.at, now) > run.settings.retentionDays * 86_400 - 3600)
     return endRelease(release, 'too_late', now);
+  if (!isPending && (await hasJudgedSuccessor(run, release))) return endRelease(release, 'superseded', now);
   // A verdict needs the present state. After it, the history reports what replaces a function.
   const hasSettled = !isPending && listSettled(release.verification, now).length > 0;
   const read = hasSettled ? undefined : await readStanding(context, release).catch(ignoreUnreadable);
@@ -79,6 +81,12 @@ export async function checkRelease(
   if (judgment.verdict === 'pending') return checked;
   const judged = judgment.verdict === 'worse' ? toVerificationView(verification) : undefined;
   return { ...checked, ...judgment, judged, decidedAt: now };
+}
+
+/** Whether a later release is healthy, or has an alert of its own. */
+async function hasJudgedSuccessor(run: Run, { id, resource, fixedAt }: StoredRelease): Promise<boolean> {
+  const latest = fixedAt && (await loadLatestRelease(run.ports.store, run, resource))?.value;
+  return !!latest && latest.id !== id && (latest.verdict === 'healthy' || latest.sentAlert !== undefined);
 }
 
 /** The readers report what cannot be read. A check that has to wait for a quota is repeated, and loses nothing. */

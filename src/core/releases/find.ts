@@ -93,7 +93,7 @@ async function addToResource(
 
   const predecessors: StoredRelease[] = [];
   for (const stored of earlier) {
-    const next = isOpen(stored.value) ? overtake(stored.value, change, now) : stored.value;
+    const next = isOpen(stored.value) ? overtake(stored.value, now) : stored.value;
     if (next !== stored.value) await saveRelease(store, stored, next, now);
     predecessors.push(next);
   }
@@ -133,13 +133,9 @@ function join({ verification: _, specHash: __, ...release }: StoredRelease, { re
   };
 }
 
-/**
- * Returns an open release after a later change. The alert about one that is worse resolves if another release replaces it,
- * which gets its own verdict. After a fix or an edit that may not be loaded, it fires until the service works again.
- */
-function overtake(release: StoredRelease, change: Change, now: Instant): StoredRelease {
-  if (release.verdict === 'pending' || (startsRollout(change) && !isOwnManager(change.by)))
-    return endRelease(release, 'superseded', now);
+/** Returns an open release after a later change. That may not help, so the alert about one that is worse goes on firing. */
+function overtake(release: StoredRelease, now: Instant): StoredRelease {
+  if (release.verdict === 'pending') return endRelease(release, 'superseded', now);
   const { verification } = release;
   return { ...release, fixedAt: now, verification: verification && { ...verification, nextCheckAt: now } };
 }

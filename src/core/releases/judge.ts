@@ -11,7 +11,7 @@ import { compareStrings } from '../evidence/state/cluster-state.ts';
 import { keys } from '../platform/store/keys.ts';
 import { deleteItem, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 import { getUnsentStatus, sendAlert } from './alert.ts';
-import { hasExpired, isReadDue, recordAwaited } from './awaited.ts';
+import { hasExpired, isInHistory, isReadDue, recordAwaited } from './awaited.ts';
 import { checkRelease, endRelease, findFailing } from './check.ts';
 import { addChange } from './find.ts';
 import { isOpen, loadRelease, loadTasks, saveRelease, type TaskOf } from './records.ts';
@@ -61,9 +61,9 @@ export async function judgeReleases(ports: Run['ports'], target: RunTarget): Pro
     const answers = await readAwaited(run, reads, outcome);
     const unfinished = await addChanges(run, outcome);
     // A pipeline looks its release up as soon as it is told, so that must be stored first.
-    for (const { task, readAt } of answers)
+    for (const { task, ...answer } of answers)
       if (!unfinished.has(getHistoryNamespace(task.value.resource)))
-        await store.write([updateItem(schemas.releaseTask, task, { ...task.value, readAt })]);
+        await store.write([updateItem(schemas.releaseTask, task, { ...task.value, ...answer })]);
     await checkDueReleases(run, outcome);
   } finally {
     await store.write([{ remove: key, when: (lease?.rev ?? 0) + 1 }]);
@@ -85,13 +85,14 @@ async function readAwaited(run: Run, tasks: readonly TaskOf<'read'>[], { urgent 
   const due = kept
     .filter((task) => isReadDue(task, clock.now()))
     .sort((a, b) => compareStrings(a.value.wantedAt, b.value.wantedAt));
-  const answers: { task: TaskOf<'read'>; readAt: Instant }[] = [];
+  const answers: { task: TaskOf<'read'>; readAt: Instant; isMissing: boolean }[] = [];
   const groups = [...Map.groupBy(due, ({ value }) => getHistoryNamespace(value.resource)).values()];
   for (const [index, group] of groups.entries()) {
     const [readAt, resource] = [clock.now(), group[0]?.value.resource];
     try {
       if (resource && index < limits.reads && run.hasTimeLeft() && (await recordAwaited(run, resource)))
-        answers.push(...group.map((task) => ({ task, readAt })));
+        for (const task of group)
+          answers.push({ task, readAt, isMissing: !(await isInHistory(run, task.value.resource)) });
       else urgent.push(readAt);
     } catch (error) {
       const failure = { at: readAt, reason: describeReadError(error) };

@@ -36,6 +36,7 @@ const fallChance = 0.001;
 const listRelated = (verification: Verification, relation: Indicator['relation']): Course[] =>
   listCourses(verification).filter(({ indicator }) => indicator.relation === relation);
 const isOfRequests = ({ indicator }: Course): boolean => indicator.kind === 'requests';
+const isOfSilence = ({ indicator }: Course): boolean => indicator.kind === 'traffic';
 const isBadNow = ({ now }: Course): boolean => now === 'bad';
 const isNotGood = ({ now }: Course): boolean => now !== 'good';
 
@@ -114,7 +115,8 @@ function describeHarm(verification: Verification, harmed: readonly Course[]): Re
   const requests = harmed.every(isOfRequests) ? harmed[0] : undefined;
   if (requests)
     return { verdict: 'worse', reason: 'requests', requests: countRequests(verification, requests, 'failure') };
-  return { verdict: 'worse', reason: 'rollout', problem: describeProblems(harmed) };
+  const reason = harmed.some(isOfSilence) ? 'silence' : 'rollout';
+  return { verdict: 'worse', reason, problem: describeProblems(harmed) };
 }
 
 function explainUnverified(verification: Verification, affected: readonly Course[]): ReleaseJudgment {
@@ -123,6 +125,7 @@ function explainUnverified(verification: Verification, affected: readonly Course
   if (control?.measurements.at(-1)?.is === 'good') return pending;
   if (control)
     return { ...notMeasured('disturbed'), problem: describeProblem(control, selectSince(control.measurements, 0)) };
+  if (affected.some(isOfSilence)) return notMeasured('silence', affected.filter(isOfSilence));
   if (verification.reason === 'unreadable') return notMeasured('unreadable', affected.filter(isUnreadable));
   return notMeasured('inconclusive', affected.filter(isNotGood));
 }

@@ -113,6 +113,8 @@ async function appendRemainingChanges(
   store: Store,
   { tenant, incident, proposal, reason }: Remediation,
 ): Promise<string> {
+  const verification = await loadItem(store, schemas.verification, keys.verification(tenant, incident, proposal));
+  if (verification?.value.reason === 'reintroduced') return reason;
   const stored = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal));
   const remaining = stored === undefined ? [] : await listRemainingChanges(store, stored.value);
   return remaining.length === 0 ? reason : `${addPeriod(reason)} Still in effect: ${remaining.join(', ')}.`;

@@ -16,6 +16,7 @@ const verdictLabels: Record<ReleaseVerdict, string> = {
 const reasons: Record<ReleaseReason, string> = {
   requests: 'more requests fail or are slow than before the release',
   rejections: 'it rejects requests that it served before the release',
+  silence: 'requests that it answered before the release have stopped',
   rollout: 'the rollout has failed',
   no_metrics: 'no source counts or logs its requests',
   no_traffic: 'it gets too few requests',

@@ -1,5 +1,10 @@
 // Says in plain words what was measured before and after a fix. The console and the CLI show the same rows.
-import type { Indicator, Measurement, RecoveryEvidence } from '../../contracts/remediation/verification.ts';
+import {
+  type Indicator,
+  type Measurement,
+  type RecoveryEvidence,
+  rejectionsPrefix,
+} from '../../contracts/remediation/verification.ts';
 import { capitalize, formatCount } from '../../text/text.ts';
 import { formatDuration } from '../common/time.ts';
 
@@ -131,15 +136,15 @@ function describeAfter(indicator: Indicator, evidence: RecoveryEvidence): Measur
   };
 }
 
-const describeHealth = ({ kind }: Indicator, timeline: Timeline): string =>
-  (kind === 'requests' && describeRequests(timeline)) || words[kind].good;
+const describeHealth = (indicator: Indicator, timeline: Timeline): string =>
+  (indicator.kind === 'requests' && describeRequests(indicator, timeline)) || words[indicator.kind].good;
 
 function describeFailure(indicator: Indicator, failure: Timeline): string {
   const { kind, measurements } = indicator;
   if (kind === 'alert' || kind === 'cause') return words[kind].bad;
   const { value, message: reported = words[kind].bad } = failure.findLast(isBad) ?? {};
   if (!value) return reported;
-  if (kind === 'requests') return describeRequests(failure) ?? reported;
+  if (kind === 'requests') return describeRequests(indicator, failure) ?? reported;
   if (kind === 'availability') return `${formatShare(value)} of the pods unhealthy`;
   // An error from before the fix is quoted in its name, but only the message says which error is new.
   const isKnownError = kind === 'errors' && measurements.some((item) => isBad(item) && item.from < 0);
@@ -151,12 +156,13 @@ const describeDoubt = ({ is, message }: Measurement): MeasurementCell => ({
   text: message ?? (is === 'unknown' ? 'cannot be read' : 'too early to tell'),
 });
 
-function describeRequests(timeline: Timeline): string | undefined {
+function describeRequests({ id }: Indicator, timeline: Timeline): string | undefined {
   const counted = sumBy(timeline, ({ total = 0 }) => total);
   if (counted === 0) return undefined;
   const failed = sumBy(timeline, ({ total = 0, value = 0 }) => total * value);
   const requests = formatCount(Math.max(1, Math.round(counted)), 'request');
-  return `${failed === 0 ? '0' : formatShare(failed / counted)} of ${requests} failed`;
+  const result = id.startsWith(rejectionsPrefix) ? 'rejected' : 'failed';
+  return `${failed === 0 ? '0' : formatShare(failed / counted)} of ${requests} ${result}`;
 }
 
 function describeErrorRate(timeline: Timeline): string {

@@ -93,6 +93,24 @@ test.for([
   expect(result).toMatchObject({ code: 1, stdout: expect.stringContaining('Worse') });
 });
 
+test('a faulty release does not pass because a ConfigMap is edited before its verdict', async () => {
+  const { server, run } = await setUp();
+  const startedAt = server.now();
+  server.release('cart', versions.failing);
+  const requests = vi.spyOn(globalThis, 'fetch');
+  onTestFinished(() => requests.mockRestore());
+  await server.run(20);
+  let code: number | undefined;
+  void run(...waitForCart, '--since', startedAt).then((result) => ({ code } = result));
+  await expect.poll(() => requests.mock.calls.length, { timeout: 30_000 }).toBeGreaterThan(1);
+  await server.tick();
+  const isMeasuring = () => requests.mock.calls.some(([url]) => String(url).includes('/releases/'));
+  await expect.poll(isMeasuring, { timeout: 30_000 }).toBe(true);
+  server.edit('ConfigMap', 'cart-config', '/data/MODE', 'hold');
+  await expect.poll(() => server.tick().then(() => code), { timeout: 90_000 }).toBe(1);
+  expect(await server.listReleases()).toMatchObject([{ verdict: 'worse' }, { reason: 'superseded' }]);
+});
+
 test('a release that Argo CD has already applied is known by its commit', async () => {
   const { server, wait } = await setUp();
   checkOut(commits.own);
@@ -134,7 +152,9 @@ test('a release that appears later is waited for, and one without metrics has it
 });
 
 test('neither a refusal nor a timeout has the exit code of a verdict', async () => {
-  const { run } = await setUp();
+  const { run, wait } = await setUp();
+  const misspelt = await wait(5, 'deployments', 'wait', 'crat', '-n', 'shop', '--release-timeout', '0');
+  expect(misspelt).toMatchObject({ code: 2, stderr: expect.stringContaining('crat was not found') });
   expectCliError(await run(...waitForCart, '--cluster', 'elsewhere'), 2, /elsewhere/);
   expectCliError(await run('deployments', 'report', 'cart', 'v2', '-n', 'shop', '--cluster', 'x', '--wait'), 2, /x/);
   expectCliError(await run('deployments', 'wait', 'cart', '--lambda'), 2, /no AWS Region/);

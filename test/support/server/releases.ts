@@ -15,9 +15,17 @@ import { startTestServer } from './http.ts';
 import { type TestServerOptions, tenant } from './test-server.ts';
 
 /** The tag of an image says how it behaves. A version that starts with none of these works. */
-const faults = { failing: '2.0.', slow: '3.0.', rejecting: '5.0.' };
+const faults = { failing: '2.0.', slow: '3.0.', rejecting: '5.0.', hanging: '6.0.', renaming: '7.0.' };
 /** A version for each behavior. */
-export const versions = { harmless: '1.5.0', failing: '2.0.0', slow: '3.0.0', crashing: '4.0.0', rejecting: '5.0.0' };
+export const versions = {
+  harmless: '1.5.0',
+  failing: '2.0.0',
+  slow: '3.0.0',
+  crashing: '4.0.0',
+  rejecting: '5.0.0',
+  hanging: '6.0.0',
+  renaming: '7.0.0',
+};
 
 export const history = { tenant, cluster: 'demo' };
 export const toWorkload = (name: string) => ({ kind: 'Deployment', namespace: 'shop', name }) as const;
@@ -62,6 +70,7 @@ export async function startReleaseServer({
   const served: { name: string; from: number; version: string }[] = [];
   const outages: { name: string; from: number; share: number }[] = [];
   const scans: { name: string; from: number; rate: number }[] = [];
+  const idleSince = new Map<string, number>();
   let isSourceDown = false;
   let syncedCommit: string | undefined;
   /** The requests to the cluster and the source, apart from those of the scheduled read of the history. */
@@ -74,6 +83,7 @@ export async function startReleaseServer({
     const counts = { total: 0, failed: 0, slow: 0, rejected: 0 };
     for (let second = Math.round(from); second < Math.round(to); second++) {
       const version = findVersion(name, second);
+      if (version.startsWith(faults.hanging) || second >= (idleSince.get(name) ?? Infinity)) continue;
       const outage = outages.findLast((item) => item.name === name && item.from <= second)?.share ?? 0;
       const refused = version.startsWith(faults.rejecting) ? 0.4 * (rate ?? 0) : 0;
       counts.rejected += refused + (scans.findLast((item) => item.name === name && item.from <= second)?.rate ?? 0);
@@ -83,7 +93,8 @@ export async function startReleaseServer({
     }
     const { total, failed, slow, rejected } = counts;
     const slowerThan = [0.1, 1, 2.5].map((bound): [number, number] => [bound, slow]);
-    return { ...(!options.lacksRoutes && { route: '/items' }), total, failed, rejected, slowerThan };
+    const route = findVersion(name, from).startsWith(faults.renaming) ? '/v2/items' : '/items';
+    return { ...(!options.lacksRoutes && { route }), total, failed, rejected, slowerThan };
   });
   const track =
     <A extends unknown[], R>(read: (...args: A) => R, describe: (...args: A) => string) =>
@@ -176,6 +187,8 @@ export async function startReleaseServer({
     fail: (name: string, share: number) => void outages.push({ name, from: getSecond(), share }),
     /** From now on, a workload also gets this many requests a second that it rejects. */
     scan: (name: string, rate: number) => void scans.push({ name, from: getSecond(), rate }),
+    /** From now on, a workload gets no requests. */
+    stopTraffic: (name: string) => void idleSince.set(name, getSecond()),
     stopSource() {
       isSourceDown = true;
     },

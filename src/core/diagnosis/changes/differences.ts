@@ -143,8 +143,14 @@ const toValueKey = ({ target }: Difference, { path }: FieldDiff, value: unknown)
 const toKey = ({ target }: Pick<Difference, 'target'>, { path, before, after }: FieldDiff) =>
   canonicalize([toTargetKey(target), path, before ?? null, after ?? null]);
 
-/** A value that was replaced again this soon is not known to have worked. */
+/** Without a verdict, a value that was replaced again this soon is not known to have worked. */
 const provenSeconds = 600;
+
+function isProven({ at, verdicts = [] }: Difference, replacedAt: Instant): boolean {
+  if (verdicts.some(({ verdict }) => verdict === 'worse')) return false;
+  const wasHealthy = verdicts.length > 0 && verdicts.every(({ verdict }) => verdict === 'healthy');
+  return wasHealthy || secondsBetween(at, replacedAt) > provenSeconds;
+}
 
 /**
  * Extends each edit over the later edits of the same field, because an attempt to correct a value may be wrong too.
@@ -155,11 +161,12 @@ const provenSeconds = 600;
  */
 function joinEdits(edits: readonly Difference[], servingValues: ReadonlySet<unknown>): Difference[] {
   /** By a value that a field had: the edit that replaced it, extended to the present. */
-  const next = new Map<unknown, { field: FieldDiff; editedAt: Instant } & Pick<Difference, 'at' | 'by'>>();
+  const next = new Map<unknown, { field: FieldDiff; editedAt: Instant } & Pick<Difference, 'at' | 'by' | 'verdicts'>>();
   const unproven = new Set<FieldDiff>();
   const joined = edits.toReversed().map((item) => {
     const laterAuthors = new Map(item.laterAuthors);
     let editedAt = item.at;
+    let { verdicts } = item;
     const fields = item.fields.flatMap((field) => {
       const result = toValueKey(item, field, field.after);
       const later = servingValues.has(result) ? undefined : next.get(result);
@@ -171,14 +178,16 @@ function joinEdits(edits: readonly Difference[], servingValues: ReadonlySet<unkn
       const isJoined = later !== undefined && !isJsonEqual(field.before, later.field.after);
       const { before: _, ...end } = later?.field ?? field;
       const extended = isJoined ? { ...end, ...(field.before !== undefined && { before: field.before }) } : field;
-      if (isJoined && secondsBetween(item.at, later.at) <= provenSeconds) unproven.add(later.field);
+      if (isJoined && !isProven(item, later.at)) unproven.add(later.field);
+      if (isJoined && unproven.has(later.field) && later.verdicts)
+        verdicts = [...new Set([...(verdicts ?? []), ...later.verdicts])];
       const by = isJoined ? later.by : item.by;
       if (by !== undefined && by !== item.by) laterAuthors.set(extended, by);
       if (isJoined && later.editedAt > editedAt) editedAt = later.editedAt;
-      next.set(toValueKey(item, field, field.before), { field: extended, at: item.at, by, editedAt });
+      next.set(toValueKey(item, field, field.before), { field: extended, at: item.at, by, editedAt, verdicts });
       return extended;
     });
-    return { ...item, fields, laterAuthors, ...(editedAt > item.at && { editedAt }) };
+    return { ...item, fields, laterAuthors, verdicts, ...(editedAt > item.at && { editedAt }) };
   });
   return joined.map((item) => ({ ...item, fields: item.fields.filter((field) => !unproven.has(field)) }));
 }

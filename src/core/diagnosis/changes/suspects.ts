@@ -12,6 +12,7 @@ import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
 import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
 import { findStages } from '../../evidence/cluster/workloads/stages.ts';
 import { toTargetKey } from '../../evidence/format.ts';
+import { listCallers } from '../../evidence/metrics/serving-workloads.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { showsNewFailure } from '../graph/cluster-condition.ts';
 import { addCoupledFields } from './coupled-fields.ts';
@@ -19,7 +20,7 @@ import { type Difference, listDifferences } from './differences.ts';
 import type { Dependent } from './exposure.ts';
 import { hasEffect } from './field-weight.ts';
 import { maxGapSeconds, type Release, refersTo } from './grouping.ts';
-import type { ReleaseAssessment } from './release.ts';
+import { findVerdict, type ReleaseAssessment } from './release.ts';
 
 /** A release that may explain a failure, with the change in it that fits best and the object through which that acts. */
 export interface RankedRelease extends ReleaseAssessment, Pick<Dependent, 'resource' | 'workload'> {
@@ -186,11 +187,17 @@ function isRestored(cluster: ClusterState, part: ReleasePart, all: readonly Rele
   // A deletion has no author, so someone may have stopped this workload on purpose at the same time.
   const isDoubtful = part.manifest !== undefined && isWorkloadKind(part.object.kind);
   if (!isNeeded && (all.length > maxObjects || isDoubtful)) return false;
-  // A dead address explains the failure by itself, so other workloads that are healthy keep their new version.
   const { object } = ranked.release.find(isPart) ?? {};
   const workload = object && findStages(cluster, object);
   const isUnaffected = workload && !isPart({ target: ranked.resource }) && !showsNewFailure(cluster, workload);
-  return !(ranked.reason === 'dangling' && isUnaffected && all.every(({ object }) => object.kind === part.object.kind));
+  if (!isUnaffected) return true;
+  // A dead address explains the failure by itself, so other workloads that are healthy keep their new version.
+  if (ranked.reason === 'dangling' && all.every(({ object }) => object.kind === part.object.kind)) return false;
+  // So does a verdict, unless the new versions of the two may depend on each other.
+  const isWorse = (target: Difference['target']) => findVerdict(ranked.release, target) === 'worse';
+  const isCaller =
+    ranked.workload && listCallers(cluster, ranked.workload.view).some((view) => isPart({ target: view }));
+  return isNeeded || isCaller || isWorse(part.object) || !isWorse(ranked.resource);
 }
 
 function describeOmitted(parts: readonly ReleasePart[]): string {

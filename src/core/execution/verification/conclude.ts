@@ -66,6 +66,8 @@ function concludeFix(plan: Plan, verification: Verification): Conclusion {
     case 'worse':
       return rollBack(plan, verification);
     default: {
+      if (reason === 'reintroduced')
+        return { next: 'close', ...ended, update: { outcome: 'unverified', reason: message } };
       if (reason === 'unmeasured')
         return {
           next: 'close',

@@ -5,6 +5,7 @@ import {
   ownRequestsId,
   type RecoveryEvidence,
   type Rollout,
+  rejectionsPrefix,
 } from '../../../contracts/remediation/verification.ts';
 import { slotSeconds } from './slots.ts';
 import { isBad, isConclusive, listRuns, selectBefore, selectLastRun, selectSince, sumSeconds } from './timeline.ts';
@@ -58,9 +59,6 @@ export function listCourses(evidence: RecoveryEvidence, since = 0): Course[] {
 
 /** Whether an indicator measures the requests that Mendgate itself sends. */
 export const isOwnRequests = ({ indicator }: Course): boolean => indicator.id === ownRequestsId;
-
-/** Starts the ID of an indicator whose failures are the requests that a released service rejects. */
-export const rejectionsPrefix = 'rejections of ';
 
 /** Whether an indicator measures rejected requests. They are no work, and a client alone can cause them. */
 export const isOfRejections = ({ indicator }: Course): boolean => indicator.id.startsWith(rejectionsPrefix);

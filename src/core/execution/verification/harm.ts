@@ -1,7 +1,7 @@
 // Whether a fix has clearly made things worse. Only that starts a rollback unasked.
 
 import type { Measurement, RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
-import { type Course, extendToSlots, isOfRejections, selectSlots, wasGood } from './course.ts';
+import { type Course, extendToSlots, isFailing, isOfRejections, selectSlots, wasGood } from './course.ts';
 import { getChanceOfRise } from './significance.ts';
 import { minFailures } from './slots.ts';
 import { count, isBad, selectBefore, selectFailure, selectSince, sumFailures, sumSeconds } from './timeline.ts';
@@ -31,6 +31,7 @@ const getFailuresPerSecond = (slots: readonly Measurement[]): number => sumFailu
 
 function showsHarm(course: Course, { rollout, isRelease }: RecoveryEvidence): boolean {
   const { indicator, counted, spell } = course;
+  if (indicator.kind === 'traffic') return isFailing(course);
   const isCounted = indicator.kind === 'requests';
   // A release is healthy after a minute of good slots, so its pauses are short, and all of its failures are one fault.
   const failure = isRelease && isCounted && spell.length > 0 ? selectFailure(selectSlots(counted, indicator)) : spell;

@@ -64,7 +64,8 @@ export async function buildCheckRecord(
   ];
   if (conclusion.update === undefined)
     return combine({ writes }, { writes: await buildProgress(store, records, check) });
-  if (verification.reason === 'reintroduced') return combine({ writes }, await buildReturn(store, records, check));
+  if (verification.reason === 'reintroduced' && verification.phase === 'watching')
+    return combine({ writes }, await buildReturn(store, records, check));
   const { verdict, message, checks, isRollback } = verification;
   const event = isRollback && !records.measured.stopRequest ? 'rollback_verified' : 'verification_completed';
   const log = [buildSystemEntry(step, now, event, id, { verdict, message, checks })];

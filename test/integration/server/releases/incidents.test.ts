@@ -17,7 +17,7 @@ import type { HttpTestServer } from '../../../support/server/http.ts';
 import { listPendingApprovals, type PendingRequest } from '../../../support/server/pending-approvals.ts';
 import { startFunction, startService } from '../../../support/server/released-resources.ts';
 import { startReleaseServer, toWorkload, versions } from '../../../support/server/releases.ts';
-import { findPendingApproval, tenant } from '../../../support/server/test-server.ts';
+import { findEndedIncident, findPendingApproval, tenant } from '../../../support/server/test-server.ts';
 
 async function loadPlan(server: HttpTestServer, request: PendingRequest) {
   const { body } = await server.send('GET', `/api/v1/approvals/${formatApprovalName(request)}`, { as: 'ada' });
@@ -39,10 +39,11 @@ const fire = (server: HttpTestServer, deployment: string, status = 'firing', sta
   });
 };
 
-const findRecovery = async (server: HttpTestServer) =>
-  (await server.incidents()).find(({ status }) => status === 'recovered');
-
-test.each([versions.failing, versions.slow])('the revert of only the faulty release %s recovers', async (version) => {
+test.each([
+  [versions.failing, 'recovered'],
+  [versions.slow, 'recovered'],
+  [versions.hanging, 'looks_healthy'],
+])('the revert of only the faulty release %s ends as %s', async (version, status) => {
   const server = await startReleaseServer();
   server.release('db', versions.harmless);
   server.advance(5);
@@ -52,14 +53,63 @@ test.each([versions.failing, versions.slow])('the revert of only the faulty rele
   expect({ target, steps }).toMatchObject({ target: toWorkload('cart'), steps: [{ ref: toWorkload('cart') }] });
 
   await approve(server, request);
-  await server.runUntil('the recovery', () => findRecovery(server));
+  await server.runUntil('the end', () => findEndedIncident(server));
   await server.run(60);
-  expect(await server.incidents()).toMatchObject([{ status: 'recovered', alerts: 1, resolvedAlerts: 1 }]);
+  expect(await server.incidents()).toMatchObject([{ status, alerts: 1, resolvedAlerts: 1 }]);
   // Mendgate's own fix is no release.
   expect(await server.listReleases()).toMatchObject([
     { verdict: 'worse', resolvedAt: expect.any(String) },
     { verdict: 'healthy' },
   ]);
+});
+
+test.for([
+  ['keeps an unrelated workload', 'search', versions.harmless, ['cart']],
+  ['includes a caller', 'web', versions.harmless, ['cart', 'web']],
+] as const)('the revert of one command that has released two workloads %s', async ([, other, version, reverted]) => {
+  const server = await startReleaseServer({ rate: null });
+  server.release('cart', versions.crashing);
+  server.release(other, version);
+  const { steps } = await loadPlan(server, await server.runUntil('a plan', () => findPendingApproval(server)));
+  expect(steps.map(({ ref }) => ref.name).sort()).toEqual(reverted);
+});
+
+test('a revert that a release takes back before its verdict has not failed, and is offered again', async () => {
+  const server = await startReleaseServer();
+  server.release('cart', versions.failing);
+  const first = await server.runUntil('a plan', () => findPendingApproval(server));
+  await approve(server, first);
+  await server.run(35);
+  server.release('cart', versions.failing);
+  const second = await server.runUntil('another plan', () => findPendingApproval(server), 180);
+  expect(second.planHash).toBe(first.planHash);
+  expect(server.published.find(({ event }) => event === 'remediation_closed')?.detail).toEqual({
+    outcome: 'unverified',
+    reason: 'Not verified: a later change took the fix back, and the service fails.',
+  });
+});
+
+test('a release that brings the fault back while another fault remains gets the same revert again', async () => {
+  const server = await startReleaseServer({ moreWorkloads: ['mail'] });
+  server.release('search', versions.crashing);
+  await server.runUntil('the other plan', () => findPendingApproval(server));
+  const findRevert = async () => {
+    const incident = (await server.incidents()).find(({ workload }) => workload === 'cart');
+    return (await listPendingApprovals(server.ports.store, tenant)).find((item) => item.incident === incident?.id);
+  };
+  server.release('cart', versions.failing);
+  const first = await server.runUntil('a plan', findRevert);
+  await approve(server, first);
+  await server.runUntil('the end of the fix', async () =>
+    server.published.find(({ event }) => event === 'remediation_closed'),
+  );
+  // The failure of a control makes the incident wait for the verdict on its fix, whatever alerts arrive.
+  server.fail('mail', 0.5);
+  await server.run(60);
+  server.fail('mail', 0);
+  server.release('cart', versions.failing);
+  const second = await server.runUntil('another plan', findRevert, 180);
+  expect((await loadPlan(server, second)).steps).toMatchObject([{ ref: toWorkload('cart') }]);
 });
 
 const startPermissiveServer = () =>
@@ -128,19 +178,37 @@ test('later alerts of the workload and of its caller join the incident', async (
   expect(await listPendingApprovals(server.ports.store, tenant)).toMatchObject([{ incident }]);
 });
 
-test('the alert resolves when the team replaces the release, and fires for a replacement that fails too', async () => {
+test('a faulty release soon after a healthy one is reverted to that one', async () => {
   const server = await startReleaseServer();
-  server.release('cart', versions.failing);
-  const first = await server.waitForVerdict('cart');
-  await server.run(300);
-  server.release('cart', '2.0.1');
-  const second = await server.waitForVerdict('cart', first.at);
-  expect(second).toMatchObject({ verdict: 'worse', requests: { before: { failed: 0 } } });
   server.release('cart', versions.harmless);
-  expect(await server.waitForVerdict('cart', second.at)).toMatchObject({ verdict: 'healthy' });
-  expect((await server.incidents()).filter(({ closedAt }) => closedAt === undefined)).toEqual([]);
-  expect(await findPendingApproval(server)).toBeUndefined();
+  await server.waitForVerdict('cart');
+  await server.run(60);
+  server.release('cart', versions.failing);
+  const request = await server.runUntil('a plan', () => findPendingApproval(server), 120);
+  expect((await loadPlan(server, request)).title).toBe('Revert the image of Deployment cart to revision 2');
 });
+
+test.for([300, 1200])(
+  'one incident reverts two faulty releases that are %d seconds apart, or ends with a healthy one',
+  async (seconds) => {
+    const server = await startReleaseServer();
+    server.release('cart', versions.failing);
+    const first = await server.waitForVerdict('cart');
+    await server.run(seconds);
+    server.release('cart', '2.0.1');
+    const second = await server.waitForVerdict('cart', first.at);
+    expect(second).toMatchObject({ verdict: 'worse', requests: { before: { failed: 0 } } });
+    await server.run(60);
+    expect(await server.incidents()).toMatchObject([{ alerts: 2, resolvedAlerts: 1 }]);
+    const request = await server.runUntil('a plan', () => findPendingApproval(server), 60);
+    expect((await loadPlan(server, request)).title).toBe('Revert the image of Deployment cart to revision 1');
+    server.release('cart', versions.harmless);
+    expect(await server.waitForVerdict('cart', second.at)).toMatchObject({ verdict: 'healthy' });
+    await server.run(30);
+    expect((await server.incidents()).filter(({ closedAt }) => closedAt === undefined)).toEqual([]);
+    expect(await findPendingApproval(server)).toBeUndefined();
+  },
+);
 
 test.each([
   ['a Lambda function', () => startFunction(), 'requests', 'recovered'],

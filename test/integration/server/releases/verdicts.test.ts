@@ -23,6 +23,7 @@ test.each<[string, ReleaseServerOptions, string, string, number]>([
   ['adds such failures to steady ones', { steadyShare: 0.03 }, versions.failing, 'requests', 90],
   ['answers far more slowly', {}, versions.slow, 'requests', 210],
   ['rejects requests that it served', {}, versions.rejecting, 'rejections', 90],
+  ['lets every request hang', {}, versions.hanging, 'silence', 120],
   ['crashes, without any metrics', { rate: null }, versions.crashing, 'rollout', 90],
 ])('a release that %s is worse', async (_, options, version, reason, maxSeconds) => {
   const server = await startReleaseServer(options);
@@ -107,6 +108,20 @@ test.each<[string, ReleaseServerOptions, (server: Server) => void, string, RegEx
   expect(describeVerdict(release)).toMatch(sentence);
   expect(secondsBetween(release.at, release.decidedAt ?? '')).toBeLessThanOrEqual(150);
   expect([await server.incidents(), server.mailbox]).toEqual([[], []]);
+});
+
+test.each<[string, string, (server: Server) => void]>([
+  ['it has renamed its route', versions.renaming, () => {}],
+  ['its caller hangs', versions.harmless, (server) => server.release('web', versions.hanging)],
+  ['a workload that may call it crashes', versions.harmless, (server) => server.release('search', versions.crashing)],
+])('the silence of a route is not blamed on a release if %s', async (_, version, disturb) => {
+  const server = await startReleaseServer();
+  server.release('cart', version);
+  disturb(server);
+  if (version === versions.harmless) server.stopTraffic('cart');
+  const release = await server.waitForVerdict('cart');
+  expect(describeVerdict(release)).toMatch(/^Not measured: requests .* have stopped .*no request to \/items/);
+  expect((await server.incidents()).filter(({ workload }) => workload === 'cart')).toEqual([]);
 });
 
 test('a caller that already failed, and rejections that are usual, do not count against a release', async () => {

@@ -15,6 +15,7 @@ import { isSameObject } from '../../executors/kubernetes/client.ts';
 import { findOwnQueries } from '../../request-queries/select.ts';
 import { excuseSlowStart, measureRequests, slotSeconds } from '../slots.ts';
 import { addMeasurements, selectBefore, sumTotals } from '../timeline.ts';
+import { blameSilence } from './hanging-release.ts';
 import { findHealthChecks, type HealthChecks } from './health-checks.ts';
 import { measureRejections } from './rejections.ts';
 import {
@@ -77,7 +78,8 @@ export async function readCounts(round: Round, relation: WatchedWorkload['relati
   const hasCounted = listOwnIndicators(round).length > 0;
   if (workloads.length === 0 || !(hasCounted || (await round.cluster.canCountRequests()))) return [];
   const counted = (await Promise.all(workloads.map((workload) => readWorkload(round, workload)))).flat();
-  return [...counted, ...counted.flatMap((indicator) => listSilentRoutes(round, indicator))];
+  const silent = counted.flatMap((indicator) => listSilentRoutes(round, indicator));
+  return [...counted, ...(await Promise.all(silent.map((indicator) => blameSilence(round, indicator, counted))))];
 }
 
 function listSilentRoutes(round: Round, { id, relation, resource, state }: Indicator): Indicator[] {

@@ -1,9 +1,8 @@
 // Measures the requests that a released service rejects as its client's mistake. A renamed route shows only there.
 
 import type { Resource } from '../../../../contracts/common/resource.ts';
-import type { Indicator, Measurement } from '../../../../contracts/remediation/verification.ts';
+import { type Indicator, type Measurement, rejectionsPrefix } from '../../../../contracts/remediation/verification.ts';
 import { formatResource } from '../../../../views/common/resource.ts';
-import { rejectionsPrefix } from '../course.ts';
 import { measureRequests, type RequestCount } from '../slots.ts';
 import { count, isBad, selectBefore } from '../timeline.ts';
 import { findIndicator, type Round, recordPeriods } from './round.ts';
