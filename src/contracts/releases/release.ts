@@ -82,7 +82,7 @@ export const JudgedRelease = z.strictObject({
   at: Instant,
   ...ReleaseJudgment.shape,
   decidedAt: Instant.optional(),
-  /** When a release that was `worse` was replaced, or its service worked again. */
+  /** When the alert about a release that was `worse` resolved. */
   resolvedAt: Instant.optional(),
   /** The incident that has its alert. */
   incident: text.optional(),

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
+import { Instant } from '../common/time.ts';
 
 /** What the measurements say about a release. Only `worse` raises an alert. */
 export const ReleaseVerdict = z.enum(['pending', 'healthy', 'worse', 'not_measured']);
@@ -13,8 +14,8 @@ export const ChangeVerdict = z.strictObject({
   /** What was released. It is in the namespace of the change. */
   resource: z.strictObject({ kind: z.string(), name: z.string() }),
   verdict: ReleaseVerdict,
-  /** Set once a release that was `worse` has been replaced, or its service works again. */
-  isResolved: z.literal(true).optional(),
+  /** When the alert about a release that was `worse` resolved. */
+  resolvedAt: Instant.optional(),
 });
 export type ChangeVerdict = z.infer<typeof ChangeVerdict>;
 nameSchema({ ChangeVerdict }, 'The verdict on a release that a change is part of.');

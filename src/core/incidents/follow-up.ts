@@ -64,11 +64,24 @@ export async function planFollowUp(
 /** Whether a fix is still failing or its command has failed, and the incident is Mendgate's to fix. */
 async function isUnfinishedFix(store: Store, remediation: Remediation): Promise<boolean> {
   const { tenant, incident, source, outcome } = remediation;
-  if (!['kept', 'failed', 'rolled_back'].includes(outcome) || awaitsOtherFault(remediation)) return false;
+  const isTakenBack = await wasTakenBack(store, remediation);
+  if (!(isTakenBack || ['kept', 'failed', 'rolled_back'].includes(outcome)) || awaitsOtherFault(remediation))
+    return false;
   const proposal = (await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, remediation.proposal)))
     ?.value;
   if (proposal === undefined || !isOwnFix(source, proposal)) return false;
-  return outcome === 'kept' || hasFailedCommand(store, proposal);
+  return outcome === 'kept' || isTakenBack || hasFailedCommand(store, proposal);
+}
+
+/** Whether a later release has overwritten a fix before its verdict. */
+export async function wasTakenBack(
+  store: Store,
+  { tenant, incident, proposal, outcome }: Remediation,
+): Promise<boolean> {
+  const key = keys.verification(tenant, incident, proposal);
+  return (
+    outcome === 'unverified' && (await loadItem(store, schemas.verification, key))?.value.reason === 'reintroduced'
+  );
 }
 
 /** A user who asks for a runbook or an undo, or who submits a plan, wants only that. */
@@ -82,7 +95,8 @@ async function classifyEnding(store: Store, remediation: Remediation): Promise<E
   if (proposal === undefined || isHealthyAgain(outcome) || outcome === 'withdrawn') return { is: 'neutral' };
   if (awaitsOtherFault(remediation)) return { is: 'neutral' };
   if (outcome === 'read') return { is: 'spent', attempt: attempt - 1 };
-  if (outcome === 'rejected' || outcome === 'kept') return { is: 'spent', attempt };
+  if (outcome === 'rejected' || outcome === 'kept' || (await wasTakenBack(store, remediation)))
+    return { is: 'spent', attempt };
   if (outcome === 'rolled_back' || outcome === 'failed') {
     const isSpent =
       (await hasFailedCleanly(store, proposal, outcome)) ||

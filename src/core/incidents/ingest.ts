@@ -3,6 +3,7 @@ import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasFiringAlerts } from '../../contracts/incidents/incident.ts';
+import { isReleaseAlert } from '../../contracts/releases/release.ts';
 import { isHealthyAgain } from '../../contracts/remediation/remediation.ts';
 import { findOwningProject } from '../../contracts/tenancy/project.ts';
 import { getCorrelationScope } from '../alerts/clusters.ts';
@@ -156,7 +157,8 @@ async function buildIncidentUpdate(
   const isRecurrence =
     isHealthyAgain(next.status) && (delivery.receivedAt >= (next.closedAt ?? now) || noLongerResolved > 0);
   const isIdle = next.status === 'escalated' || next.status === 'closed' || isRecurrence;
-  if (!hasFiringAlerts(next) || (isNews && isIdle))
+  const mayOutdatePlans = next.status === 'waiting' && joined > 0 && changes.some(({ alert }) => isReleaseAlert(alert));
+  if (!hasFiringAlerts(next) || (isNews && isIdle) || mayOutdatePlans)
     writes.push(await queueReconciliation(store, { tenant: next.tenant, incident: next.id, now }));
   return { writes, log: [] };
 }

@@ -3,6 +3,7 @@ import { addSeconds, type Instant, secondsBetween } from '../../contracts/common
 import type { WorkflowSettings } from '../../contracts/config/settings.ts';
 import { type AlertRecord, getAlertState, type Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
+import { isReleaseAlert } from '../../contracts/releases/release.ts';
 import { isHealthyAgain, type Remediation } from '../../contracts/remediation/remediation.ts';
 import { hasFixFailed, type Verification } from '../../contracts/remediation/verification.ts';
 import { deriveApprovalId, requireProposal } from '../approvals/requests.ts';
@@ -19,6 +20,7 @@ import { anyRequest, deleteItem, type Stored, schemas, updateItem } from '../pla
 import { forgetEscalationReason } from './escalation.ts';
 import { type FlapState, hasNewAlerts, isExpectedBack, isFlapping, judgeReturns } from './flapping.ts';
 import { findOtherOutage } from './other-faults.ts';
+import { prepareReplacement } from './pending-plans.ts';
 import { claimReturnCheck } from './rediagnosis/schedule.ts';
 import { claimResolutionCheck, getClosingReason, getResolutionTime, needsOwnReading } from './resolution.ts';
 import { getGroupWaitSeconds, isExecuting, isFailedUndo, isLikelyToRefire } from './status.ts';
@@ -61,7 +63,7 @@ interface State extends FlapState {
 }
 
 /** `later` keeps the outbox row, so that the sweep decides again every minute. So does `hold`, for a flapping alert. */
-type NextStep = 'none' | 'later' | 'hold' | 'close' | 'investigate' | 'expire_review';
+type NextStep = 'none' | 'later' | 'hold' | 'close' | 'investigate' | 'replace_plans' | 'expire_review';
 
 type ReconcilePorts = Pick<Ports, 'store' | 'settings' | 'clock'>;
 type Scope = { tenant: string; incident: string };
@@ -233,6 +235,7 @@ function decide(state: State): NextStep {
   if (alerts.every(({ resolvedAt }) => resolvedAt !== undefined)) return decideResolved(state);
   if (incident.status === 'waiting' && incident.review?.expiresAt !== undefined)
     return incident.review.expiresAt > now ? 'later' : 'expire_review';
+  if (incident.status === 'waiting' && hasAnotherWorseRelease(state)) return 'replace_plans';
   // A running investigation picks up new alerts itself, and a pending plan is revalidated before it runs.
   const { status, closedAs, closedAt = now, dirty } = incident;
   if (needsGroupInvestigation(incident)) return 'investigate';
@@ -243,6 +246,15 @@ function decide(state: State): NextStep {
   if (returns === 'hold') return 'hold';
   if (returns === undefined && isPaused(state)) return 'none';
   return awaitsDisturbedFix(state) ? 'later' : 'investigate';
+}
+
+/** Whether a resource has had another faulty release since the investigation. The revert of the first no longer fits then. */
+function hasAnotherWorseRelease({ incident, alerts }: State): boolean {
+  const since = incident.investigation?.startedAt ?? incident.openedAt;
+  const released = alerts.filter(({ alert }) => isReleaseAlert(alert));
+  return [...Map.groupBy(released, ({ alert }) => alert.title).values()].some(
+    (same) => same.length > 1 && same.some(({ receivedAt }) => receivedAt > since),
+  );
 }
 
 /** Whether an investigation has ended without a plan, and has missed only alerts of the group wait. */
@@ -327,6 +339,10 @@ async function apply(
       return buildClosing(store, stored, { reasons: [getClosingReason(objection)], closedAs: 'resolved' }, origin);
     case 'expire_review':
       return buildEnding(store, stored, { status: 'escalated', reasons: [{ type: 'review_expired' }] }, origin);
+    case 'replace_plans':
+      return (
+        (await prepareReplacement(store, stored, { reason: 'another release has failed' }, origin)).restart ?? combine()
+      );
     case 'investigate':
       return investigateAgain(store, stored, state);
   }

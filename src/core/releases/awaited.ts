@@ -80,11 +80,14 @@ async function findLatest(store: Store, query: AwaitedQuery, isMissing = false):
   const recording = isAwsResource(resource)
     ? undefined
     : await loadItem(store, schemas.recording, keys.recording(tenant, cluster));
-  const kind = latest?.resource.kind ?? 'Deployment';
-  const gap = recording?.value.openGaps.find(
-    (item) => item.kind === kind && (item.namespace ?? resource.namespace) === resource.namespace,
-  );
-  if (gap) return { is: 'unreadable', reason: `the changes of each ${kind} are not recorded, because ${gap.reason}` };
+  const findGap = (kind: string) =>
+    recording?.value.openGaps.find(
+      (item) => item.kind === kind && (item.namespace ?? resource.namespace) === resource.namespace,
+    );
+  const kinds = latest ? [latest.resource.kind] : isMissing ? longRunningKinds : ['Deployment'];
+  const gap = kinds.map(findGap).find(Boolean);
+  if (gap)
+    return { is: 'unreadable', reason: `the changes of each ${gap.kind} are not recorded, because ${gap.reason}` };
   const changes = await Promise.all(latest?.changes.map((ref) => loadChange(store, query, ref)) ?? []);
   const isSynced = changes.some((item) => isGitOpsManager(item?.value.change.by));
   const release = latest && (await toJudgedRelease(store, latest));
@@ -142,9 +145,14 @@ export async function isInHistory(run: Run, resource: Resource): Promise<boolean
   if (region !== undefined)
     return (await loadBaseline(await openRegion(run, region), AwsRef.parse(resource))) !== undefined;
   const { namespace = '', name } = resource;
-  for (const kind of longRunningKinds)
-    if (await loadItem(ports.store, schemas.baseline, keys.baseline(tenant, cluster, namespace, kind, name)))
-      return true;
+  for (const kind of longRunningKinds) {
+    const versions = await loadItem(
+      ports.store,
+      schemas.objectVersions,
+      keys.objectVersions(tenant, cluster, namespace, kind),
+    );
+    if (versions?.value.objects.some((object) => object.name === name)) return true;
+  }
   return false;
 }
 

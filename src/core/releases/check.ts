@@ -14,6 +14,7 @@ import { findAwsView, isViewOf } from '../evidence/aws/view.ts';
 import { getSettings, loadBaseline } from '../evidence/history/aws/compare.ts';
 import { isPartOfRelease } from '../evidence/history/release-changes.ts';
 import { asRecord } from '../evidence/state/parse.ts';
+import { getDeadline } from '../execution/verification/assess.ts';
 import type { SubjectContext } from '../execution/verification/context.ts';
 import { checkRecovery, startVerification } from '../execution/verification/measure.ts';
 import { getRolloutStatus, keepsOldPods } from '../execution/verification/readers/kubernetes/rollout.ts';
@@ -21,6 +22,7 @@ import { isSince } from '../execution/verification/readers/kubernetes/workload.t
 import { inspect } from '../execution/verification/readers/round.ts';
 import { listSettled } from '../execution/verification/settled.ts';
 import { slotSeconds } from '../execution/verification/slots.ts';
+import { isBad, selectSince } from '../execution/verification/timeline.ts';
 import { toVerificationView } from '../incidents/verification-views.ts';
 import type { Aws } from '../platform/ports/aws.ts';
 import { deriveId, hashJson } from '../platform/store/hash.ts';
@@ -83,10 +85,18 @@ export async function checkRelease(
   return { ...checked, ...judgment, judged, decidedAt: now };
 }
 
-/** Whether a later release is healthy, or has an alert of its own. */
-async function hasJudgedSuccessor(run: Run, { id, resource, fixedAt }: StoredRelease): Promise<boolean> {
+/**
+ * Whether a later release is healthy, or has an alert of its own. One that is not measured may have renamed the metrics,
+ * so it takes over once nothing has failed for a while.
+ */
+async function hasJudgedSuccessor(run: Run, { id, resource, fixedAt, verification }: StoredRelease): Promise<boolean> {
   const latest = fixedAt && (await loadLatestRelease(run.ports.store, run, resource))?.value;
-  return !!latest && latest.id !== id && (latest.verdict === 'healthy' || latest.sentAlert !== undefined);
+  if (!latest || latest.id === id || verification === undefined) return false;
+  if (latest.verdict !== 'not_measured') return latest.verdict === 'healthy' || latest.sentAlert !== undefined;
+  const since = verification.elapsedSeconds - getDeadline(verification);
+  const hasFailed = ({ relation, measurements }: Indicator) =>
+    relation === 'affected' && selectSince(measurements, since).some(isBad);
+  return latest.rollsOut && !verification.indicators.some(hasFailed);
 }
 
 /** The readers report what cannot be read. A check that has to wait for a quota is repeated, and loses nothing. */

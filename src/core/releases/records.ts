@@ -101,7 +101,7 @@ async function buildVerdictWrites(store: Store, release: StoredRelease): Promise
     release: id,
     resource: { kind, name },
     verdict,
-    ...(resolvedAt && { isResolved: true }),
+    ...(resolvedAt && { resolvedAt }),
   };
   const refs = verdict === 'worse' ? [...earlierChanges, ...changes] : changes;
   return (await Promise.all(refs.map((ref) => loadChange(store, release, ref)))).flatMap((stored) => {

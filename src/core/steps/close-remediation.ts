@@ -5,7 +5,7 @@ import { addPeriod } from '../../text/text.ts';
 import { withdrawApprovalRequests } from '../approvals/outbox.ts';
 import { type Continuation, listRemainingChanges } from '../execution/run-steps.ts';
 import { buildRunbookFallback } from '../incidents/fallback.ts';
-import { planFollowUp } from '../incidents/follow-up.ts';
+import { planFollowUp, wasTakenBack } from '../incidents/follow-up.ts';
 import { LlmHandover } from '../incidents/llm-state.ts';
 import { buildOutcome } from '../incidents/outcome.ts';
 import { RemediationInput } from '../incidents/remediation.ts';
@@ -109,13 +109,11 @@ async function loadRevisedIncident(
 }
 
 /** However a plan ends, whoever takes over must know what it left behind. */
-async function appendRemainingChanges(
-  store: Store,
-  { tenant, incident, proposal, reason }: Remediation,
-): Promise<string> {
-  const verification = await loadItem(store, schemas.verification, keys.verification(tenant, incident, proposal));
-  if (verification?.value.reason === 'reintroduced') return reason;
+async function appendRemainingChanges(store: Store, remediation: Remediation): Promise<string> {
+  const { tenant, incident, proposal, reason } = remediation;
   const stored = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal));
   const remaining = stored === undefined ? [] : await listRemainingChanges(store, stored.value);
-  return remaining.length === 0 ? reason : `${addPeriod(reason)} Still in effect: ${remaining.join(', ')}.`;
+  const isTakenBack = await wasTakenBack(store, remediation);
+  if (remaining.length <= Number(isTakenBack)) return reason;
+  return `${addPeriod(reason)} ${isTakenBack ? 'Some of these may remain' : 'Still in effect'}: ${remaining.join(', ')}.`;
 }

@@ -52,7 +52,7 @@ export function describeVerdict({ verdict, reason, requests, problem }: ReleaseJ
 
 /** Says in a few words what the releases of a change showed. It names them only if they are of several workloads. */
 export const listChangeVerdicts = (verdicts: readonly ChangeVerdict[] = []): string[] =>
-  verdicts.map(({ resource, verdict, isResolved }) => {
+  verdicts.map(({ resource, verdict, resolvedAt }) => {
     const subject = verdicts.length > 1 ? `release of ${resource.name}` : 'release';
-    return `${subject} ${verdictLabels[verdict].toLowerCase()}${isResolved ? ' (resolved)' : ''}`;
+    return `${subject} ${verdictLabels[verdict].toLowerCase()}${resolvedAt ? ' (resolved)' : ''}`;
   });

@@ -20,6 +20,7 @@ import { memoizeByState } from '../../evidence/state/list-cache.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
+import { wasStillWorse } from './release.ts';
 
 /** A change that is still in effect. For an update, `fields` has the parts that were not overwritten since. */
 export interface Difference
@@ -147,7 +148,7 @@ const toKey = ({ target }: Pick<Difference, 'target'>, { path, before, after }: 
 const provenSeconds = 600;
 
 function isProven({ at, verdicts = [] }: Difference, replacedAt: Instant): boolean {
-  if (verdicts.some(({ verdict }) => verdict === 'worse')) return false;
+  if (wasStillWorse({ verdicts }, replacedAt)) return false;
   const wasHealthy = verdicts.length > 0 && verdicts.every(({ verdict }) => verdict === 'healthy');
   return wasHealthy || secondsBetween(at, replacedAt) > provenSeconds;
 }

@@ -50,9 +50,13 @@ export function findVerdict(
   const own = changes
     .flatMap(({ verdicts = [] }) => verdicts)
     .filter(({ resource }) => resource.kind === kind && resource.name === name);
-  if (own.some(({ verdict, isResolved }) => verdict === 'worse' && !isResolved)) return 'worse';
+  if (own.some(({ verdict, resolvedAt }) => verdict === 'worse' && !resolvedAt)) return 'worse';
   return own.length > 0 && own.every(({ verdict }) => verdict === 'healthy') ? 'healthy' : undefined;
 }
+
+/** Whether the release of a change was still worse when it was replaced, so that no revert may return to it. */
+export const wasStillWorse = ({ verdicts = [] }: Pick<Change, 'verdicts'>, replacedAt: Instant): boolean =>
+  verdicts.some(({ verdict, resolvedAt = replacedAt }) => verdict === 'worse' && resolvedAt >= replacedAt);
 
 /** How a change has taken effect before a failure. */
 export interface Loading {

@@ -11,7 +11,7 @@ import { listSelectedLabels } from '../../evidence/cluster/network/selected-labe
 import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
 import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
 import { findStages } from '../../evidence/cluster/workloads/stages.ts';
-import { toTargetKey } from '../../evidence/format.ts';
+import { isSameTarget, toTargetKey } from '../../evidence/format.ts';
 import { listCallers } from '../../evidence/metrics/serving-workloads.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { showsNewFailure } from '../graph/cluster-condition.ts';
@@ -197,7 +197,11 @@ function isRestored(cluster: ClusterState, part: ReleasePart, all: readonly Rele
   const isWorse = (target: Difference['target']) => findVerdict(ranked.release, target) === 'worse';
   const isCaller =
     ranked.workload && listCallers(cluster, ranked.workload.view).some((view) => isPart({ target: view }));
-  return isNeeded || isCaller || isWorse(part.object) || !isWorse(ranked.resource);
+  // The workload may use another restored object, such as its Service, and must not be left with half of its release.
+  const mayBeSplit = all.some(
+    ({ object }) => !isWorkloadKind(object.kind) && !ranked.linked.some((linked) => isSameTarget(linked, object)),
+  );
+  return isNeeded || isCaller || mayBeSplit || isWorse(part.object) || !isWorse(ranked.resource);
 }
 
 function describeOmitted(parts: readonly ReleasePart[]): string {

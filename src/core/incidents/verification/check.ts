@@ -48,7 +48,7 @@ export async function runCheck(
   const verification = await checkRecovery(context, incident.value, previous, settings, () =>
     describeOtherOutage(ports.store, incident.value),
   );
-  if (await wasTakenBack(context, records, verification).catch(() => false)) {
+  if (await failsWithoutFix(context, records, verification).catch(() => false)) {
     const message = 'Not verified: a later change took the fix back, and the service fails.';
     const reading = await readTarget(context, incident.value, false);
     return { verification: { ...verification, verdict: 'unverified', reason: 'reintroduced', message }, reading };
@@ -60,7 +60,11 @@ export async function runCheck(
 }
 
 /** Whether the service fails without the fix, which a release has overwritten. What is left of a harmful fix is rolled back. */
-async function wasTakenBack(context: CheckContext, { remediation }: VerifiedRemediation, verification: Verification) {
+async function failsWithoutFix(
+  context: CheckContext,
+  { remediation }: VerifiedRemediation,
+  verification: Verification,
+) {
   const { verdict, reason, isRollback, startedAt } = verification;
   // A user's next attempt replaces their own fix on purpose.
   if (isRollback || remediation.value.source.type === 'report') return false;

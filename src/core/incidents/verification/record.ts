@@ -109,7 +109,8 @@ async function buildVerdict(
       writes: [...suspension, ...(await buildConfirmationWrites(store, records, now, conclusion.confirmation))],
     };
   // An alert also resolves when the fix replaces its pod, which must not close an incident that goes on.
-  const isStillFailing = verification.verdict === 'still_failing' && incident.value.alerts > 0;
+  const isStillFailing =
+    (verification.verdict === 'still_failing' || verification.reason === 'reintroduced') && incident.value.alerts > 0;
   const update = { ...conclusion.update, verifiedRevision };
   const incidentChanges = isStillFailing ? { recurredAt: now } : undefined;
   return { writes: [...suspension, ...(await buildRemediationUpdate(store, records, now, update, incidentChanges))] };

@@ -15,7 +15,12 @@ import { judgeReleases } from '../../../../src/core/releases/judge.ts';
 import { listJudgedReleases } from '../../../../src/core/releases/records.ts';
 import type { HttpTestServer } from '../../../support/server/http.ts';
 import { listPendingApprovals, type PendingRequest } from '../../../support/server/pending-approvals.ts';
-import { startFunction, startService } from '../../../support/server/released-resources.ts';
+import {
+  pass,
+  type ReleasedResource,
+  startFunction,
+  startService,
+} from '../../../support/server/released-resources.ts';
 import { startReleaseServer, toWorkload, versions } from '../../../support/server/releases.ts';
 import { findEndedIncident, findPendingApproval, tenant } from '../../../support/server/test-server.ts';
 
@@ -178,6 +183,18 @@ test('later alerts of the workload and of its caller join the incident', async (
   expect(await listPendingApprovals(server.ports.store, tenant)).toMatchObject([{ incident }]);
 });
 
+test('a release that was worse only during an outage is what a later faulty one is reverted to', async () => {
+  const server = await startReleaseServer();
+  server.release('cart', versions.harmless);
+  server.fail('cart', 0.5);
+  await server.waitForVerdict('cart');
+  server.fail('cart', 0);
+  await server.run(1200);
+  server.release('cart', versions.failing);
+  const request = await server.runUntil('a plan', () => findPendingApproval(server), 120);
+  expect((await loadPlan(server, request)).title).toBe('Revert the image of Deployment cart to revision 2');
+});
+
 test('a faulty release soon after a healthy one is reverted to that one', async () => {
   const server = await startReleaseServer();
   server.release('cart', versions.harmless);
@@ -194,13 +211,15 @@ test.for([300, 1200])(
     const server = await startReleaseServer();
     server.release('cart', versions.failing);
     const first = await server.waitForVerdict('cart');
+    const stale = await server.runUntil('a plan', () => findPendingApproval(server));
     await server.run(seconds);
     server.release('cart', '2.0.1');
     const second = await server.waitForVerdict('cart', first.at);
     expect(second).toMatchObject({ verdict: 'worse', requests: { before: { failed: 0 } } });
-    await server.run(60);
+    await server.run(180);
     expect(await server.incidents()).toMatchObject([{ alerts: 2, resolvedAlerts: 1 }]);
     const request = await server.runUntil('a plan', () => findPendingApproval(server), 60);
+    expect(request.planHash).not.toBe(stale.planHash);
     expect((await loadPlan(server, request)).title).toBe('Revert the image of Deployment cart to revision 1');
     server.release('cart', versions.harmless);
     expect(await server.waitForVerdict('cart', second.at)).toMatchObject({ verdict: 'healthy' });
@@ -210,6 +229,34 @@ test.for([300, 1200])(
   },
 );
 
+/** Runs the recorder of an AWS resource each minute, until `probe` returns a value. */
+async function recordUntil<T>({ server, record }: ReleasedResource, probe: () => Promise<T | undefined>) {
+  for (const end = addSeconds(server.now(), 1500); server.now() < end; server.advance(60)) {
+    await record();
+    await server.drain();
+    const value = await probe();
+    if (value !== undefined) return value;
+  }
+  throw new Error(`timed out: ${JSON.stringify(await server.incidents())}`);
+}
+
+test.for([
+  ['a Lambda function', () => startFunction()],
+  ['the alias of a Lambda function', () => startFunction('retained')],
+  ['an ECS service', () => startService()],
+] as const)('two faulty releases of %s are reverted together', async ([, start]) => {
+  const resource = await start();
+  const { server } = resource;
+  await pass(resource, 5);
+  resource.release('first');
+  await recordUntil(resource, () => findPendingApproval(server));
+  resource.release('second');
+  await pass(resource, 10);
+  await approve(server, await recordUntil(resource, () => findPendingApproval(server)));
+  await pass(resource, 1);
+  expect(await resource.isRestored()).toBe(true);
+});
+
 test.each([
   ['a Lambda function', () => startFunction(), 'requests', 'recovered'],
   ['the alias of a Lambda function', () => startFunction('retained'), 'requests', 'recovered'],
@@ -218,16 +265,8 @@ test.each([
   ['an ECS service that is only slow', () => startService('slow'), 'requests', 'looks_healthy'],
   ['an ECS service that answers with 404', () => startService('rejections'), 'rejections', 'looks_healthy'],
 ])('a faulty release of %s is reverted without an alarm', async (_, start, reason, status) => {
-  const { server, record, release, isRestored } = await start();
-  async function runUntil<T>(probe: () => Promise<T | undefined>): Promise<T | undefined> {
-    for (const end = addSeconds(server.now(), 1500); server.now() < end; server.advance(60)) {
-      await record();
-      await server.drain();
-      const value = await probe();
-      if (value !== undefined) return value;
-    }
-    return undefined;
-  }
+  const resource = await start();
+  const { server, record, release, isRestored } = resource;
   const listReleases = () =>
     listJudgedReleases(server.ports.store, {
       tenant,
@@ -238,15 +277,14 @@ test.each([
   await record();
   server.advance(300);
   release('first');
-  const request = await runUntil(() => findPendingApproval(server));
+  const request = await recordUntil(resource, () => findPendingApproval(server));
   expect(await listReleases()).toMatchObject([{ verdict: 'worse', reason }]);
-  if (request === undefined) throw new Error(`no plan: ${JSON.stringify(await server.incidents())}`);
   expect((await loadPlan(server, request)).action.id).toBe('change.revert');
 
   await approve(server, request);
   const hasEnded = async () =>
     (await server.incidents()).find((incident) => incident.status === status && incident.resolvedAlerts === 1);
-  expect(await runUntil(hasEnded), JSON.stringify(await server.incidents())).toBeDefined();
+  await recordUntil(resource, hasEnded);
   expect([await isRestored(), (await listReleases()).length, server.errors]).toEqual([true, 1, []]);
 });
 

@@ -112,6 +112,7 @@ test.each<[string, ReleaseServerOptions, (server: Server) => void, string, RegEx
 
 test.each<[string, string, (server: Server) => void]>([
   ['it has renamed its route', versions.renaming, () => {}],
+  ['its caller no longer calls it', versions.harmless, (server) => server.release('web', versions.harmless)],
   ['its caller hangs', versions.harmless, (server) => server.release('web', versions.hanging)],
   ['a workload that may call it crashes', versions.harmless, (server) => server.release('search', versions.crashing)],
 ])('the silence of a route is not blamed on a release if %s', async (_, version, disturb) => {
@@ -122,6 +123,25 @@ test.each<[string, string, (server: Server) => void]>([
   const release = await server.waitForVerdict('cart');
   expect(describeVerdict(release)).toMatch(/^Not measured: requests .* have stopped .*no request to \/items/);
   expect((await server.incidents()).filter(({ workload }) => workload === 'cart')).toEqual([]);
+});
+
+test('the release of a workload that has been idle for some minutes is not worse', async () => {
+  const server = await startReleaseServer();
+  server.stopTraffic('cart');
+  await server.run(200);
+  server.release('cart', versions.harmless);
+  expect([(await server.waitForVerdict('cart')).verdict, await server.incidents()]).toEqual(['not_measured', []]);
+});
+
+test('the alert resolves ten minutes after the last failure if the next release cannot be measured', async () => {
+  const server = await startReleaseServer();
+  server.release('cart', versions.failing);
+  await server.waitForVerdict('cart');
+  server.release('cart', versions.harmless);
+  server.stopSource();
+  const findResolution = async () => (await server.listReleases()).at(-1)?.resolvedAt;
+  const replacedAt = server.now();
+  expect(secondsBetween(replacedAt, await server.runUntil('the resolution', findResolution))).toBeGreaterThan(540);
 });
 
 test('a caller that already failed, and rejections that are usual, do not count against a release', async () => {

@@ -128,7 +128,12 @@ describe('the verdict on a release', () => {
   const judged = (verdict: 'healthy' | 'worse', seconds: number, isResolved?: true): Change => ({
     ...poolChange(seconds),
     verdicts: [
-      { release: 'id', resource: { kind: 'Deployment', name: 'prices' }, verdict, ...(isResolved && { isResolved }) },
+      {
+        release: 'id',
+        resource: { kind: 'Deployment', name: 'prices' },
+        verdict,
+        ...(isResolved && { resolvedAt: poolChange(0).at }),
+      },
     ],
   });
   const isReverted = (change: Change, reads: RecordedQuery[]) =>

@@ -12,6 +12,7 @@ import { type AwsView, getRecent, isViewOf } from '../../../evidence/aws/view.ts
 import { getField } from '../../../evidence/changes/revert.ts';
 import { memoizeByObject } from '../../../evidence/state/list-cache.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
+import { wasStillWorse } from '../release.ts';
 
 /** Returns the definition of the setting that a field is in. It has `limits` only if that field is a limit. */
 export function getSetting({ ref }: AwsView, { path }: FieldDiff): Setting {
@@ -36,8 +37,7 @@ const movesAlias = ({ diff }: AwsResourceChange): boolean => diff?.some(({ path 
  */
 export const listStandingChanges = memoizeByObject((view: AwsView): readonly StandingChange[] => {
   const closed = findClosedEdits(view.ref.kind, view.changes);
-  const standing = view.changes.flatMap((change) => {
-    if (isOwnManager(change.by)) return [];
+  const standing = joinFaultyEdits(view.changes.filter(({ by }) => !isOwnManager(by))).flatMap((change) => {
     if (change.diff === undefined || change.object !== undefined) return change;
     const diff = change.diff.filter((field) => !closed.has(field)).flatMap((field) => updateField(view, field) ?? []);
     return diff.length === 0 ? [] : { ...change, diff };
@@ -45,6 +45,22 @@ export const listStandingChanges = memoizeByObject((view: AwsView): readonly Sta
   const all = view.changes.some(movesAlias) ? standing : [...standing, ...listAliasMoves(view)];
   return foldIntoAliasMoves(view, [...Map.groupBy(all, getRelease).values()].flatMap(mergeUpdate));
 });
+
+/** An edit of a value that was still worse is part of the edit that set that value, and passes its verdicts on to it. */
+function joinFaultyEdits(changes: readonly AwsResourceChange[]): AwsResourceChange[] {
+  const joined = changes.map((change) => ({ ...change }));
+  const newestFirst = joined.filter(({ object }) => object === undefined).sort((a, b) => compareByTime(b, a));
+  for (const [index, change] of newestFirst.entries())
+    for (const field of change.diff ?? []) {
+      const setsField = ({ diff }: AwsResourceChange) => diff?.some(({ path }) => isJsonEqual(path, field.path));
+      const earlier = newestFirst.slice(index + 1).find(setsField);
+      const isUndo = earlier?.diff?.some(({ path, before }) => isJsonEqual([path, before], [field.path, field.after]));
+      if (earlier === undefined || isUndo || !wasStillWorse(earlier, change.at)) continue;
+      earlier.verdicts = [...new Set([...(earlier.verdicts ?? []), ...(change.verdicts ?? [])])];
+      change.diff = change.diff?.filter((other) => other !== field);
+    }
+  return joined;
+}
 
 /** Identifies the release of a change: the update of a stack, or else the change itself. */
 export const getRelease = (change: AwsResourceChange): string | AwsResourceChange =>
