@@ -51,7 +51,9 @@ export function findVerdict(
     .flatMap(({ verdicts = [] }) => verdicts)
     .filter(({ resource }) => resource.kind === kind && resource.name === name);
   if (own.some(({ verdict, resolvedAt }) => verdict === 'worse' && !resolvedAt)) return 'worse';
-  return own.length > 0 && own.every(({ verdict }) => verdict === 'healthy') ? 'healthy' : undefined;
+  // An edit that was worse also has the verdicts of those that have corrected it.
+  const others = own.filter(({ verdict }) => verdict !== 'worse');
+  return others.length > 0 && others.every(({ verdict }) => verdict === 'healthy') ? 'healthy' : undefined;
 }
 
 /** Whether the release of a change was still worse when it was replaced, so that no revert may return to it. */

@@ -214,7 +214,9 @@ function measureSince(
   return toIndicators(round, workload, { source, name, baseline }, slots, (group, previous) => {
     const earlier = selectBefore(previous, period.from);
     const canFallSilent = relation !== 'control' && group === getGroups(counter)[0];
-    const silence = canFallSilent ? unreported : undefined;
+    const silence = canFallSilent
+      ? { ...unreported, message: `have stopped, according to source ${source}` }
+      : undefined;
     function measure(counted: readonly RouteSlot[]): Measurement[] {
       const counts = countGroup(counted, group, baseline.routes, checks);
       const telling = group === 'failed' ? dropUntelling(counts, baseline, checks) : counts;
