@@ -37,7 +37,10 @@ const movesAlias = ({ diff }: AwsResourceChange): boolean => diff?.some(({ path 
  */
 export const listStandingChanges = memoizeByObject((view: AwsView): readonly StandingChange[] => {
   const closed = findClosedEdits(view.ref.kind, view.changes);
-  const standing = joinFaultyEdits(view.changes.filter(({ by }) => !isOwnManager(by))).flatMap((change) => {
+  const standing = joinFaultyEdits(
+    view.changes.filter(({ by }) => !isOwnManager(by)),
+    closed,
+  ).flatMap((change) => {
     if (change.diff === undefined || change.object !== undefined) return change;
     const diff = change.diff.filter((field) => !closed.has(field)).flatMap((field) => updateField(view, field) ?? []);
     return diff.length === 0 ? [] : { ...change, diff };
@@ -47,15 +50,15 @@ export const listStandingChanges = memoizeByObject((view: AwsView): readonly Sta
 });
 
 /** An edit of a value that was still worse is part of the edit that set that value, and passes its verdicts on to it. */
-function joinFaultyEdits(changes: readonly AwsResourceChange[]): AwsResourceChange[] {
+function joinFaultyEdits(changes: readonly AwsResourceChange[], closed: ReadonlySet<FieldDiff>): AwsResourceChange[] {
   const joined = changes.map((change) => ({ ...change }));
   const newestFirst = joined.filter(({ object }) => object === undefined).sort((a, b) => compareByTime(b, a));
   for (const [index, change] of newestFirst.entries())
     for (const field of change.diff ?? []) {
-      const setsField = ({ diff }: AwsResourceChange) => diff?.some(({ path }) => isJsonEqual(path, field.path));
-      const earlier = newestFirst.slice(index + 1).find(setsField);
-      const isUndo = earlier?.diff?.some(({ path, before }) => isJsonEqual([path, before], [field.path, field.after]));
-      if (earlier === undefined || isUndo || !wasStillWorse(earlier, change.at)) continue;
+      const isSameField = ({ path }: FieldDiff) => isJsonEqual(path, field.path);
+      const earlier = newestFirst.slice(index + 1).find(({ diff }) => diff?.some(isSameField));
+      const wasUndone = earlier?.diff?.some((other) => isSameField(other) && closed.has(other));
+      if (earlier === undefined || wasUndone || !wasStillWorse(earlier, change.at)) continue;
       earlier.verdicts = [...new Set([...(earlier.verdicts ?? []), ...(change.verdicts ?? [])])];
       change.diff = change.diff?.filter((other) => other !== field);
     }
